@@ -104,7 +104,7 @@ fn second_run_adds_no_client(cluster: &Testbed) -> Result<(), Failed> {
 
     root("identity/entity/name/vq-client-2", Some(json!({ "policies": ["runs"] })))?;
     let refusal = run(&file, steady, cluster.run_folder()).err().map(|error| error.to_string());
-    check(refusal.as_ref().is_some_and(|why| why.contains("vq-client-2 has a policy")), || {
+    check(refusal.as_ref().is_some_and(|reason| reason.contains("vq-client-2 has a policy")), || {
         format!("{refusal:?}")
     })?;
 

@@ -31,7 +31,7 @@ template {
 "#;
 
 pub fn run_all(group: &mut Group) {
-    let has_hosts = || lacks_namespaces().map_or(Ok(()), |why| Err(Unmet::Missing(why)));
+    let has_hosts = || lacks_namespaces().map_or(Ok(()), |reason| Err(Unmet::Missing(reason)));
     let trials =
         vec![group.trial("a_template_renders_only_if_its_policy_allows_it", has_hosts, |()| renders())];
     group.share_machine(trials);

@@ -52,7 +52,7 @@ fn agrees(product: &str, program: &Path) -> Result<(), Failed> {
     let mut wrong = Vec::new();
     for case in cases::cases(release).iter().filter(|case| !case.text.contains("example.com")) {
         let tried = try_case(case, release, program).err();
-        wrong.extend(tried.map(|why| format!("{}\n{}", case.line, why.message().unwrap_or_default())));
+        wrong.extend(tried.map(|reason| format!("{}\n{}", case.line, reason.message().unwrap_or_default())));
     }
     if wrong.is_empty() { Ok(()) } else { Err(Failed::from(wrong.join("\n\n"))) }
 }

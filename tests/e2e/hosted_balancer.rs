@@ -14,7 +14,7 @@ pub fn run_all(group: &mut Group) {
 }
 
 fn equipped() -> Result<(), Unmet> {
-    lacks_namespaces().map_or_else(crate::client_path::installed, |why| Err(Unmet::Missing(why)))
+    lacks_namespaces().map_or_else(crate::client_path::installed, |reason| Err(Unmet::Missing(reason)))
 }
 
 const SERVER: &str = r#"api_addr = "https://bao-1.example.test:8200"

@@ -46,7 +46,7 @@ pub fn run_all(group: &mut Group) {
 }
 
 pub fn has_namespaces() -> Result<(), Unmet> {
-    lacks_namespaces().map_or(Ok(()), |why| Err(Unmet::Missing(why)))
+    lacks_namespaces().map_or(Ok(()), |reason| Err(Unmet::Missing(reason)))
 }
 
 fn start(name: &str, server: &str, step: &str) -> Result<Running, Failed> {

@@ -23,7 +23,7 @@ disable_mlock = true
 "#;
 
 pub fn run_all(group: &mut Group) {
-    let has_hosts = || lacks_namespaces().map_or(Ok(()), |why| Err(Unmet::Missing(why)));
+    let has_hosts = || lacks_namespaces().map_or(Ok(()), |reason| Err(Unmet::Missing(reason)));
     let rotation = "a_rotation_loses_audit_entries_only_without_its_signal";
     let trials = vec![
         group.trial("a_liveness_probe_restarts_a_paused_server", has_hosts, |()| {

@@ -29,7 +29,8 @@ pub fn run_all(group: &mut Group) {
     ];
     let mut trials =
         Vec::from(tests.map(|(name, test)| group.trial(name, Vault::find, move |vault| test(&vault))));
-    let with_consul = || find_consul().map_err(|why| Unmet::Missing(why.into())).and_then(|_| Vault::find());
+    let with_consul =
+        || find_consul().map_err(|error| Unmet::Missing(error.into())).and_then(|_| Vault::find());
     trials.push(group.trial("consul_survives_every_fault", with_consul, |vault| faults_of_consul(&vault)));
     trials.push(group.trial("the_watch_sees_connections_and_name_look_ups", can_watch, |()| watch_sees()));
     let weekly = [
@@ -62,8 +63,8 @@ fn can_watch() -> Result<(), Unmet> {
     let tried = watched(|command| {
         command.arg("true");
     });
-    tried.map(drop).map_err(|why| {
-        Unmet::Missing(format!("root, nftables and iproute2: {}", why.message().unwrap_or_default().trim()))
+    tried.map(drop).map_err(|error| {
+        Unmet::Missing(format!("root, nftables and iproute2: {}", error.message().unwrap_or_default().trim()))
     })
 }
 

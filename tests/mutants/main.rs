@@ -133,8 +133,8 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
     let (folder, mut run) = match run_on(slot, means, mutant, &place) {
         Ok(ran) => ran,
         // On a busy machine, a node once hung forever.
-        Err(why) => {
-            eprintln!("{}: {why}; trying again on a new cluster", mutant.name);
+        Err(error) => {
+            eprintln!("{}: {error}; trying again on a new cluster", mutant.name);
             if let Some(mut testbed) = slot.take() {
                 testbed.down();
             }

@@ -64,8 +64,8 @@ pub fn found_shrunk_and_repeated(server: &ServerBinary) -> Result<(), Failed> {
         // On a busy machine the cluster may not start in time. Then the next seed is tried.
         let (folder, run, result) = match once(server, &PAUSE_THEN_KILL, &drawn, seed, out) {
             Ok(ran) => ran,
-            Err(why) => {
-                eprintln!("seed {seed} could not be run: {why}");
+            Err(error) => {
+                eprintln!("seed {seed} could not be run: {error}");
                 continue;
             }
         };
@@ -93,8 +93,8 @@ pub fn found_shrunk_and_repeated(server: &ServerBinary) -> Result<(), Failed> {
     let mut run = |steps: &[Step]| {
         let outcome = match again(&PAUSE_THEN_KILL, steps) {
             Ok((_, _, result)) => outcome(&result, &rows),
-            Err(why) => {
-                eprintln!("  {why}");
+            Err(error) => {
+                eprintln!("  {error}");
                 Outcome::Unclear
             }
         };

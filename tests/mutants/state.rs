@@ -310,6 +310,6 @@ pub fn no_content() -> RawResponse {
     RawResponse { status: 204, headers: HeaderMap::new(), body: Default::default() }
 }
 
-pub fn refused(status: u16, why: &str) -> RawResponse {
-    reply(status, json!({ "errors": [why] }))
+pub fn refused(status: u16, reason: &str) -> RawResponse {
+    reply(status, json!({ "errors": [reason] }))
 }

@@ -87,13 +87,13 @@ fn keys_certificates_and_seal_stanzas_are_checked() {
     let key = "1f".repeat(32);
     let pem = fs::read_to_string("crates/client/tests/certificates/p521-ca.pem").unwrap();
     let seal = format!("seal \"static\" {{\n  current_key_id = \"a\"\n  current_key = \"{key}\"\n}}\n");
-    for (right, wrong, why) in [
+    for (right, wrong, reason) in [
         (format!("Unseal Key 1: {key}\n"), "Unseal Key 1: madeUp\n".to_owned(), "file:1"),
         (pem.clone(), pem[..200].to_owned(), "damaged"),
         (seal.clone(), seal.replace("current_key ", "key "), "current_key"),
     ] {
         assert_exit(&validate(folder.path(), "file", &right), 0, &[]);
-        assert_exit(&validate(folder.path(), "file", &wrong), 64, &[why]);
+        assert_exit(&validate(folder.path(), "file", &wrong), 64, &[reason]);
     }
 }
 

@@ -113,7 +113,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     };
     // Between two runs too, a signal must leave time for the report.
     let _registered = interrupts.register(&Stop::default());
-    let mut earlier = trend::find(&options.out, &|why| bench.console.line(why));
+    let mut earlier = trend::find(&options.out, &|reason| bench.console.line(reason));
     earlier.retain(|saved| old.is_none() && saved.is_of(&deployment.name, record.as_ref()));
     let session = Session { options, paths, sizes, earlier, bench, setting, folder, server, accepted };
     let mut assessment = session.assess(deployment, old).map_err(CommandError::setup)?;
@@ -126,7 +126,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
 
 /// Prints the trend of the assessments below a folder, and returns it as JSON. `None` if there is none.
 pub fn show_trend(folder: &Path) -> Option<serde_json::Value> {
-    let points = trend::points(&trend::find(folder, &|why| errln!("vaultquake: {why}")));
+    let points = trend::points(&trend::find(folder, &|reason| errln!("vaultquake: {reason}")));
     points.first()?;
     outln!("{}\n", page::trend(&points, wants_colour()).trim());
     Some(serde_json::json!({ "assessments": points }))

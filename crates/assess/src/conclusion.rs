@@ -122,11 +122,14 @@ fn headline(
     }
     let by_month = |a: &&EventCost, b: &&EventCost| a.month_s.typical.total_cmp(&b.month_s.typical);
     let Some(costliest) = events.iter().max_by(by_month) else {
-        let why = undecided
+        let reason = undecided
             .iter()
             .filter(|doubt| doubt.starts_with(NO_DRILL_SHOWS))
             .find_map(|doubt| doubt.split_once(": "));
-        return format!("No drill gave a result{}", why.map_or(".".into(), |(_, why)| format!(": {why}")));
+        return format!(
+            "No drill gave a result{}",
+            reason.map_or(".".into(), |(_, reason)| format!(": {reason}"))
+        );
     };
     let is_upper_bound = events.iter().any(|cost| cost.is_upper_bound);
     let cause = if month_s.typical > *budget_s && is_upper_bound {

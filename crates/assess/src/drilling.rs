@@ -245,9 +245,9 @@ impl Session<'_> {
             current.record(Event::Takeover, reading.clone());
             let Ok(reading) = reading else { return Ok(()) };
             let Some(run) = takeover::measured(trial, &reading) else {
-                let why =
+                let reason =
                     format!("a new leader did not finish loading in time; see {}", reading.run.display());
-                current.record(Event::Takeover, Err(why));
+                current.record(Event::Takeover, Err(reason));
                 return Ok(());
             };
             runs.push(run);

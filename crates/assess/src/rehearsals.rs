@@ -64,8 +64,8 @@ impl Rehearsals<'_> {
                  FILE"
             );
         }
-        if let Some(why) = self.bench.obstacle(LENGTH) {
-            bail!("{why}");
+        if let Some(reason) = self.bench.obstacle(LENGTH) {
+            bail!("{reason}");
         }
         let out = self.folder.join("runs").join(name);
         let mut arguments: Vec<OsString> = ["rehearse"].iter().chain(mode).map(Into::into).collect();

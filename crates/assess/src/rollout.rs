@@ -29,7 +29,7 @@ pub fn confirm(bench: &impl RunsDrills, old: &Variant) {
 
 pub fn judge(old: &Variant, new: &Variant) -> Rollout {
     let undecided =
-        |why: &str| Rollout::Undecided(format!("The rollout of the new files is not decided: {why}."));
+        |reason: &str| Rollout::Undecided(format!("The rollout of the new files is not decided: {reason}."));
     let readings = old.readings(Event::Rollout);
     let harms: Vec<_> = readings.iter().filter_map(harm).collect();
     let fails_anyway = old.readings(Event::RollingRestart).iter().any(|reading| harm(reading).is_some());

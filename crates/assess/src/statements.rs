@@ -90,8 +90,8 @@ impl Statements {
         let rto = deployment.promises.rto.map(seconds);
         let report = match restored {
             Some(Ok((report, _))) => report,
-            Some(Err(why)) => {
-                self.undecided.push(format!("The snapshot was not restored: {why}."));
+            Some(Err(error)) => {
+                self.undecided.push(format!("The snapshot was not restored: {error}."));
                 return "The snapshot was not restored.".to_owned();
             }
             None => {
@@ -222,8 +222,8 @@ impl Statements {
         let before = self.counts();
         let (calendar, page) = match looked_ahead {
             Some(Ok((calendar, page))) => (calendar, page),
-            Some(Err(why)) => {
-                let text = format!("No calendar was made: {why}.");
+            Some(Err(error)) => {
+                let text = format!("No calendar was made: {error}.");
                 self.undecided.push(text.clone());
                 return self.state(Topic::Next, Standing::Undecided, before, text, None);
             }

@@ -159,7 +159,7 @@ impl Evidence<'_> {
 
     fn backup(&self, of: Lost) -> Loss {
         let backup = &self.facts().backup;
-        let failed = if let Some(Restore::Failed(why)) = self.restore { Some(why) } else { None };
+        let failed = if let Some(Restore::Failed(reason)) = self.restore { Some(reason) } else { None };
         let none =
             (backup.known() == Some(&Backup::None)).then_some("Nothing is left, because no backup is made.");
         let of_job =
@@ -243,7 +243,7 @@ impl Evidence<'_> {
                 Loss { text: loss.text + shown, ..loss }
             }
             Some(Ok(_)) => loss.doubted("In a drill, this version did unseal without its key."),
-            Some(Err(why)) => loss.doubted(&format!("Its drill did not run: {why}.")),
+            Some(Err(error)) => loss.doubted(&format!("Its drill did not run: {error}.")),
             None => loss,
         }
     }

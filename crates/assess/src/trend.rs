@@ -79,7 +79,7 @@ pub fn find(out: &Path, skipped: &dyn Fn(&str)) -> Vec<Saved> {
         let saved = Saved::read(&file).context(&format!("skipped: {}", file.display()));
         Some(Saved {
             folder: entry.file_name().into(),
-            ..saved.map_err(|why| skipped(&why.to_string())).ok()?
+            ..saved.map_err(|error| skipped(&error.to_string())).ok()?
         })
     };
     let entries = std::fs::read_dir(out).into_iter().flatten().flatten();

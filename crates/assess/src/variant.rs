@@ -90,7 +90,7 @@ impl Variant {
         let results = all.entry(event).or_default();
         match result {
             Ok(reading) => results.readings.push(reading),
-            Err(why) => results.last_error = Some(why),
+            Err(error) => results.last_error = Some(error),
         }
     }
 

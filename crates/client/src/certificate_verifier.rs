@@ -238,13 +238,13 @@ mod tests {
         for (trusted, name) in ACCEPTED_BY_GO {
             let shown = certificate(name);
             assert_eq!(check(trusted, &shown, "vault.test", VALID), Ok(()), "{name}");
-            for (trusted, host, at, why) in [
+            for (trusted, host, at, reason) in [
                 (trusted, "other.test", VALID, "NotValidForName"),
                 (trusted, "vault.test", 200 * YEAR, "Expired"),
                 (trusted, "vault.test", YEAR, "NotValidYet"),
             ] {
                 let error = check(trusted, &shown, host, at).unwrap_err();
-                assert!(format!("{error:?}").contains(why), "{name}: {error}");
+                assert!(format!("{error:?}").contains(reason), "{name}: {error}");
             }
         }
     }

@@ -88,14 +88,14 @@ impl Endpoint {
             ("https", some) => some.cloned(),
             _ => None,
         };
-        let unresolved = |why: String| EndpointError::Unresolved(host.clone(), why);
+        let unresolved = |reason: String| EndpointError::Unresolved(host.clone(), reason);
         let addresses = file.map(|file| Arc::new(Addresses::new(file, &host, port)));
         let proxy = proxies.proxy_to(tls.is_some(), &host, port)?.map(Arc::new);
         let address = match &addresses {
             // The other nodes are needed even while this one moves, above all to heal it.
             Some(addresses) => addresses
                 .find()
-                .map_err(|why| unresolved(why.into()))?
+                .map_err(|reason| unresolved(reason.into()))?
                 .unwrap_or(SocketAddr::new(NOWHERE.ip(), port)),
             None if proxy.is_some() => {
                 SocketAddr::new(host.parse().unwrap_or_else(|_| placeholder(&host)), port)

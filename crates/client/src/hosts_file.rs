@@ -45,7 +45,7 @@ impl Resolve for Resolver {
     fn resolve(&self, _name: Name) -> Resolving {
         let found: Result<Addrs, Box<dyn Error + Send + Sync>> = match self.0.now() {
             Ok(address) => Ok(Box::new(std::iter::once(address))),
-            Err(why) => Err(why.to_string().into()),
+            Err(error) => Err(error.to_string().into()),
         };
         Box::pin(std::future::ready(found))
     }

@@ -270,7 +270,7 @@ mod tests {
     #[tokio::test]
     async fn an_error_of_the_proxy_is_not_the_servers() {
         let tls = TlsMaterial::trusting_nobody();
-        for (status, scheme, failure, why) in [
+        for (status, scheme, failure, reason) in [
             (Some(407), "https", Failure::Exhausted, "does not accept the credentials"),
             (Some(407), "http", Failure::Exhausted, "does not accept the credentials"),
             (Some(403), "https", Failure::Exhausted, "refuses this client"),
@@ -295,7 +295,7 @@ mod tests {
                 Client::new(&endpoint).unwrap().call(reqwest::Method::GET, "a", None).await.unwrap_err();
             let explained = explain_unreachable(&endpoint, "n1", "ca_cert").await.unwrap();
             assert!(
-                explained.contains(why) && explained.contains("add node.invalid to NO_PROXY"),
+                explained.contains(reason) && explained.contains("add node.invalid to NO_PROXY"),
                 "{explained}"
             );
             for text in [error.to_string(), explained] {

@@ -61,7 +61,7 @@ impl ProxySettings {
                 format!("add {host} to NO_PROXY")
             };
             Proxy::new(variable, value, way_around)
-                .map_err(|why| EndpointError::Unresolved((*variable).to_owned(), why.into()))
+                .map_err(|error| EndpointError::Unresolved((*variable).to_owned(), error.into()))
         };
         self.chosen(https, host, port).map(proxy).transpose()
     }
@@ -137,7 +137,7 @@ pub(super) mod tests {
 
     #[test]
     fn an_unusable_proxy_is_named_without_its_password_and_only_where_it_applies() {
-        for (value, why) in [
+        for (value, reason) in [
             ("socks5://me:hunter2@127.0.0.1:1080", "SOCKS"),
             ("https://me:hunter2@127.0.0.1", "TLS to the proxy"),
             ("http://me:hunter2/@127.0.0.1:3128", "percent"),
@@ -146,7 +146,7 @@ pub(super) mod tests {
             let settings = settings(&[("HTTPS_PROXY", value)]);
             let error = settings.proxy_to(true, "a.test", 8200).err().unwrap().to_string();
             assert!(
-                error.contains("HTTPS_PROXY") && error.contains(why) && !error.contains("hunter2"),
+                error.contains("HTTPS_PROXY") && error.contains(reason) && !error.contains("hunter2"),
                 "{error}"
             );
             assert!(settings.proxy_to(true, "localhost", 8200).is_ok_and(|proxy| proxy.is_none()));

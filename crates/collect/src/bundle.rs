@@ -32,7 +32,11 @@ pub fn read_bundle(path: &Path) -> Option<Result<Record>> {
         Ok(parts) if parts[0]["vault_address"].is_null() && parts[1].is_null() => return None,
         parts => parts.and_then(record),
     };
-    Some(record.explain(|why| format!("{}: {why}; make the bundle again with `vault debug`", path.display())))
+    Some(
+        record.explain(|error| {
+            format!("{}: {error}; make the bundle again with `vault debug`", path.display())
+        }),
+    )
 }
 
 /// A part that is missing is null.

@@ -101,7 +101,7 @@ impl<'r> Reader<'r> {
     }
 
     pub fn note_failure(&mut self, path: &str, failure: Failure) {
-        let why = match failure {
+        let reason = match failure {
             Failure::Status(403) => {
                 "the token was refused; `vaultquake assess --policy` prints what it needs"
             }
@@ -114,11 +114,11 @@ impl<'r> Reader<'r> {
             }
             Failure::Incomplete => "the response lacked it; name an address that leads to the leader",
         };
-        self.note(path, why, true);
+        self.note(path, reason, true);
     }
 
-    pub fn note(&mut self, path: &str, why: &str, can_be_known: bool) {
-        let unknown = Unknown { path: path.to_owned(), why: why.to_owned(), can_be_known };
+    pub fn note(&mut self, path: &str, reason: &str, can_be_known: bool) {
+        let unknown = Unknown { path: path.to_owned(), why: reason.to_owned(), can_be_known };
         if !self.unknown.contains(&unknown) {
             self.unknown.push(unknown);
         }

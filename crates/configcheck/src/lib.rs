@@ -98,8 +98,8 @@ pub fn check_texts_in(
         checked.unknown.push("everything else, until every file can be parsed".to_owned());
         return Ok(checked);
     }
-    if let Some(why) = other_kind(&files) {
-        return Err(why);
+    if let Some(reason) = other_kind(&files) {
+        return Err(reason);
     }
     let mut by_rules = apply_rules(&Config::new(&files, release, surroundings));
     by_rules.findings.splice(..0, checked.findings);
@@ -128,7 +128,7 @@ pub fn verify(
         _ if checked.findings.iter().any(is_fatal) => Err(Trial::Skipped),
         None => Err(Trial::NoServer),
         Some(host) => {
-            trial::run(&config, texts, host, &mut checked).map_err(|why| Trial::Undecided(why.into()))
+            trial::run(&config, texts, host, &mut checked).map_err(|error| Trial::Undecided(error.into()))
         }
     };
     let (trial, values) = tried.unwrap_or_else(|trial| (trial, judge_by_text(&config)));

@@ -217,14 +217,19 @@ impl CaseContext {
         let unknown = ["unknown", "unsupported", "not found in the catalog", "invalid backend"];
         match (response.status(), response.errors().to_lowercase()) {
             (200..300, _) => Ok(()),
-            (400 | 404 | 500, why) if unknown.iter().any(|word| why.contains(word)) => Err(
-                CaseError::NotApplicable(format!("mounting `{kind}` returned {}: {why}", response.status())),
-            ),
+            (400 | 404 | 500, reason) if unknown.iter().any(|word| reason.contains(word)) => {
+                Err(CaseError::NotApplicable(format!(
+                    "mounting `{kind}` returned {}: {reason}",
+                    response.status()
+                )))
+            }
             // Some servers return an empty error if they do not have this engine.
-            (500, why) if why.is_empty() => {
+            (500, reason) if reason.is_empty() => {
                 Err(CaseError::NotApplicable(format!("mounting `{kind}` returned 500 without an error text")))
             }
-            (status, why) => Err(CaseError::broken(format!("mounting `{kind}` returned {status}: {why}"))),
+            (status, reason) => {
+                Err(CaseError::broken(format!("mounting `{kind}` returned {status}: {reason}")))
+            }
         }
     }
 

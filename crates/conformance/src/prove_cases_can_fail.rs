@@ -52,7 +52,9 @@ async fn one(subject: &Arc<ServerUnderTest>, case: &Case, places: &Semaphore, li
         if let Err(stop) = follow(subject, case, recorder.clone(), limits.case_within).await {
             proof.skipped = Some(match stop {
                 CaseError::Differs { observed, .. } => format!("it already fails: {observed}"),
-                CaseError::NotApplicable(why) | CaseError::NotJudged(why) | CaseError::Broken(why) => why,
+                CaseError::NotApplicable(reason)
+                | CaseError::NotJudged(reason)
+                | CaseError::Broken(reason) => reason,
             });
             return proof;
         }

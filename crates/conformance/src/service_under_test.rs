@@ -197,16 +197,16 @@ impl ServiceUnderTest {
     async fn wait_until_it_answers(&mut self) -> Result<Value> {
         let began = Instant::now();
         loop {
-            let why = match self.ask(Method::GET, "/status", None).await {
+            let reason = match self.ask(Method::GET, "/status", None).await {
                 Ok((200, status)) => return Ok(status),
                 Ok((status, _)) => format!("its status endpoint returned {status}"),
-                Err(why) => why,
+                Err(reason) => reason,
             };
             if let Some(status) = self.process.as_mut().and_then(ChildProcess::ended) {
                 bail!("the service exited with {}; see config-service.log", describe(status));
             }
             if began.elapsed() >= LISTENS_WITHIN {
-                bail!("the service does not answer: {why}");
+                bail!("the service does not answer: {reason}");
             }
             tokio::time::sleep(EVERY).await;
         }

@@ -39,7 +39,7 @@ impl CaseContext {
             Err(_) if UNKNOWN.iter().any(|words| server.said().contains(words)) => {
                 Err(CaseError::NotApplicable(server.gist()))
             }
-            Err(why) => Err(CaseError::Broken(why)),
+            Err(error) => Err(CaseError::Broken(error)),
         }
     }
 

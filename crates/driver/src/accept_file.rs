@@ -274,12 +274,12 @@ fn kind(entry: &Entry, line: u64) -> Result<&'static str, (u64, String)> {
     let is_known = |key: &str| KINDS.iter().any(|(kind, further)| *kind == key || further.contains(&key));
     match entry.iter().find(|(key, _)| !keys.contains(&key.as_str()) && (is_set(key) || !is_known(key))) {
         Some((key, value)) => {
-            let why = format!(
+            let reason = format!(
                 "`{}` is no key of this entry; it may have `{}`",
                 key.escape_debug(),
                 keys.join("`, `")
             );
-            Err((value.referenced.line(), why))
+            Err((value.referenced.line(), reason))
         }
         None => Ok(kind),
     }
@@ -415,7 +415,7 @@ mod tests {
 
     #[test]
     fn an_entry_that_is_unclear_or_accepts_too_much_is_refused_with_its_line() {
-        for (entry, why) in [
+        for (entry, reason) in [
             ("code: no-budgets, reason: a", "did you mean `no-budget`?"),
             ("code: '*', reason: a", "in brackets"),
             ("code: no-budget, reason: ' '", "say in `reason`"),
@@ -447,7 +447,7 @@ mod tests {
         ] {
             let (line, message) =
                 AcceptFile::parse(&format!("{FILE}        - {{ {entry} }}\n")).err().unwrap();
-            assert!(line == 7 && message.contains(why), "{entry}: {line}: {message}");
+            assert!(line == 7 && message.contains(reason), "{entry}: {line}: {message}");
         }
     }
 }

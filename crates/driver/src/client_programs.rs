@@ -63,7 +63,7 @@ pub fn find_programs(scenario: &mut Scenario, server: Option<&Path>, places: &Se
         if let Some(Requirement { command, get }) = program.requires.clone() {
             let found = look_for(program, &command[0], server, places, &get)?;
             check_requirement(&found, &command[1..], Path::new(&program.folder))
-                .explain(|why| format!("`{}`: {why}; to get it: {get}", command.join(" ")))?;
+                .explain(|error| format!("`{}`: {error}; to get it: {get}", command.join(" ")))?;
         }
     }
     Ok(())
@@ -134,14 +134,14 @@ mod tests {
 
     #[test]
     fn a_missing_program_is_reported_with_its_installation() {
-        let why = found("[no-such-client]", "requires: { command: [sh], get: ask somebody }", None)
+        let reason = found("[no-such-client]", "requires: { command: [sh], get: ask somebody }", None)
             .unwrap_err()
             .to_string();
-        assert!(why.contains("no-such-client") && why.contains("ask somebody"), "{why}");
+        assert!(reason.contains("no-such-client") && reason.contains("ask somebody"), "{reason}");
         let refuses = "requires: { command: [sh, -c, echo no module; exit 1], get: ask somebody }";
-        let why = found("[sh]", refuses, None).unwrap_err().to_string();
-        assert!(why.contains("exit code 1 (no module)") && why.contains("ask somebody"), "{why}");
-        let why = found("['{server}']", "timeout: 5s", None).unwrap_err().to_string();
-        assert!(why.contains("not on this machine"), "{why}");
+        let reason = found("[sh]", refuses, None).unwrap_err().to_string();
+        assert!(reason.contains("exit code 1 (no module)") && reason.contains("ask somebody"), "{reason}");
+        let reason = found("['{server}']", "timeout: 5s", None).unwrap_err().to_string();
+        assert!(reason.contains("not on this machine"), "{reason}");
     }
 }

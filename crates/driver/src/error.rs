@@ -22,8 +22,8 @@ impl CommandError {
     }
 
     /// The setup failed.
-    pub fn setup(why: impl ToString) -> Self {
-        Self { exit: Exit::Trouble, why: why.to_string(), missing: false }
+    pub fn setup(reason: impl ToString) -> Self {
+        Self { exit: Exit::Trouble, why: reason.to_string(), missing: false }
     }
 }
 
@@ -34,6 +34,6 @@ impl From<ServerError> for CommandError {
 }
 
 /// The arguments or an input file are invalid.
-pub fn usage(why: impl ToString) -> CommandError {
-    CommandError { exit: Exit::Usage, why: why.to_string(), missing: false }
+pub fn usage(reason: impl ToString) -> CommandError {
+    CommandError { exit: Exit::Usage, why: reason.to_string(), missing: false }
 }

@@ -24,9 +24,10 @@ impl FileRecords {
     /// production may have.
     pub(crate) fn fallback(&self, scenario: &Scenario) -> Option<Scenario> {
         let failure = self.failure.as_ref().filter(|failure| failure.may_be_ours)?;
-        let why = format!("in the sandbox, {}: {}", failure.what, failure.cause);
+        let reason = format!("in the sandbox, {}: {}", failure.what, failure.cause);
         let mut scenario = scenario.clone();
-        scenario.deployment.hosts.placement = Placement::Rewritten(why.trim_end_matches([':', ' ']).into());
+        scenario.deployment.hosts.placement =
+            Placement::Rewritten(reason.trim_end_matches([':', ' ']).into());
         if let Some(twin) = &mut scenario.deployment.twin {
             twin.has_failed_file = !failure.cause.is_empty();
         }

@@ -92,14 +92,14 @@ impl Laboratory {
         let job = Job { place: 0, planned: &planned, seed };
         match execute_run(&self.options, &job, &self.target, None, &Console::silent(), siblings, stop) {
             // What a run has violated counts, even if it measures nothing.
-            RunOutcome::Judged { harness_failed: Some(why), result, .. }
+            RunOutcome::Judged { harness_failed: Some(reason), result, .. }
                 if result.invariants.iter().all(|row| row.violations.is_empty()) =>
             {
-                Err(why.into())
+                Err(reason.into())
             }
-            RunOutcome::HarnessError(HarnessError { cause: why, .. })
-            | RunOutcome::WrongKeys(why)
-            | RunOutcome::Unsupported(why) => Err(why.into()),
+            RunOutcome::HarnessError(HarnessError { cause: reason, .. })
+            | RunOutcome::WrongKeys(reason)
+            | RunOutcome::Unsupported(reason) => Err(reason.into()),
             RunOutcome::FileFailed(_, records) => Ok(LaboratoryOutcome::FileFailed(records)),
             RunOutcome::Judged { result, details, folder, .. } => {
                 let RunDetails { judge, charts } = *details;

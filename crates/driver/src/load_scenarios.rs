@@ -39,11 +39,11 @@ impl LoadedScenario {
 
     /// Why every run with this seed would be refused, formatted for the terminal.
     pub fn refusal(&self, seed: u64) -> Option<String> {
-        let why = match check_scenario(&with_faults_drawn(&self.scenario, seed)).err()? {
+        let reason = match check_scenario(&with_faults_drawn(&self.scenario, seed)).err()? {
             RunError::Unsupported { what, .. } => what,
             error => error.to_string(),
         };
-        Some(format!("error: {}: {why}", self.path.display()))
+        Some(format!("error: {}: {reason}", self.path.display()))
     }
 
     /// Why a run with this seed may get no verdict, or judge less than it seems to, formatted for the
@@ -51,7 +51,7 @@ impl LoadedScenario {
     pub fn warnings(&self, seed: u64) -> Vec<String> {
         let mut warnings = thin_load(&with_faults_drawn(&self.scenario, seed));
         warnings.extend(latencies_before_actions(&self.scenario));
-        warnings.iter().map(|why| format!("warning: {}: {why}", self.path.display())).collect()
+        warnings.iter().map(|reason| format!("warning: {}: {reason}", self.path.display())).collect()
     }
 
     /// # Errors
@@ -69,7 +69,8 @@ impl LoadedScenario {
 pub fn stretch_all(options: &RunOptions, planned: &mut [LoadedScenario]) -> Result<(), CommandError> {
     let Some(length) = options.length else { return Ok(()) };
     for LoadedScenario { scenario, stretched, .. } in planned {
-        *stretched = stretch(scenario, length).map_err(|why| usage(format!("{}: {why}", scenario.name)))?;
+        *stretched =
+            stretch(scenario, length).map_err(|error| usage(format!("{}: {error}", scenario.name)))?;
     }
     Ok(())
 }

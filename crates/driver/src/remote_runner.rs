@@ -40,5 +40,5 @@ pub fn on_standard_streams(talk: impl AsyncFnOnce(File, File) -> Result<()>) -> 
         runtime.shutdown_background();
         talked
     });
-    talked.map_or_else(|why| CommandError::setup(why).report(), |()| Exit::Pass)
+    talked.map_or_else(|reason| CommandError::setup(reason).report(), |()| Exit::Pass)
 }

@@ -17,9 +17,9 @@ pub enum End {
 impl End {
     pub fn of(ended: Result<(), RunError>, stop: &Stop) -> Self {
         match (ended, stop.reason()) {
-            (Ok(()), Some(StopReason::Trouble(why))) => Self::HarnessError(why),
+            (Ok(()), Some(StopReason::Trouble(reason))) => Self::HarnessError(reason),
             (Ok(()), _) => Self::Ran,
-            (Err(RunError::Bootstrap(BootstrapError::WrongKeys(why))), _) => Self::WrongKeys(why),
+            (Err(RunError::Bootstrap(BootstrapError::WrongKeys(reason))), _) => Self::WrongKeys(reason),
             (Err(RunError::Unsupported { what, .. }), _) => Self::Unsupported(what),
             (Err(error), _) => Self::Failed(error.to_string()),
         }
@@ -29,13 +29,13 @@ impl End {
     pub fn into_result(self, backend: &'static str, stop: &Stop) -> Result<(), RunError> {
         match self {
             Self::Ran => Ok(()),
-            Self::HarnessError(why) => {
-                stop.ask(StopReason::Trouble(why));
+            Self::HarnessError(reason) => {
+                stop.ask(StopReason::Trouble(reason));
                 Ok(())
             }
-            Self::WrongKeys(why) => Err(BootstrapError::WrongKeys(why).into()),
+            Self::WrongKeys(reason) => Err(BootstrapError::WrongKeys(reason).into()),
             Self::Unsupported(what) => Err(RunError::Unsupported { backend, what }),
-            Self::Failed(why) => Err(RunError::SetUp(why)),
+            Self::Failed(reason) => Err(RunError::SetUp(reason)),
         }
     }
 }

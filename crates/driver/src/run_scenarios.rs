@@ -44,10 +44,10 @@ pub fn run(options: &RunOptions) -> Exit {
 
 fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Result<Exit, CommandError> {
     if planned.is_empty() {
-        let why = options.tag.as_ref().map_or("was found".into(), |tag| untagged(options, tag));
+        let reason = options.tag.as_ref().map_or("was found".into(), |tag| untagged(options, tag));
         return Err(CommandError {
             exit: Exit::Inconclusive,
-            why: format!("no scenario {why}"),
+            why: format!("no scenario {reason}"),
             missing: false,
         });
     }
@@ -131,7 +131,7 @@ fn keep_fitting(
     step: impl Fn(&mut LoadedScenario) -> Result<()>,
 ) -> Result<(), CommandError> {
     planned.retain_mut(|planned| {
-        step(planned).inspect_err(|why| errln!("skipped {}: {why}", planned.scenario.name)).is_ok()
+        step(planned).inspect_err(|error| errln!("skipped {}: {error}", planned.scenario.name)).is_ok()
     });
     if planned.is_empty() {
         Err(usage(format!("no scenario is left: name another one, or remove {flag}")))
@@ -154,9 +154,9 @@ fn first_seed(options: &RunOptions) -> Result<u64, CommandError> {
 /// Refuses options that contradict each other or the scenarios.
 fn check_options(options: &RunOptions, planned: &[LoadedScenario]) -> Result<(), CommandError> {
     if options.jobs > Some(1) && options.backend == Backend::Attach {
-        let why =
+        let reason =
             "--jobs needs a separate cluster for each run, and --backend attach has only one: remove --jobs";
-        return Err(usage(why));
+        return Err(usage(reason));
     }
     if options.backend == Backend::Attach
         && options.cluster.is_none()
@@ -183,8 +183,8 @@ fn find_requirements(
     planned: &mut Vec<LoadedScenario>,
     terminal: &Console,
 ) -> Result<Servers, CommandError> {
-    let skip = |planned: &LoadedScenario, why: &dyn std::fmt::Display| {
-        terminal.line(&format!("skipped {}: {why}", planned.scenario.name))
+    let skip = |planned: &LoadedScenario, reason: &dyn std::fmt::Display| {
+        terminal.line(&format!("skipped {}: {reason}", planned.scenario.name))
     };
     let mut servers = match Servers::find(options, planned, &mut |text| terminal.line(text)) {
         Err(error) if error.missing => {
@@ -215,7 +215,7 @@ fn find_requirements(
             }
             find_programs(&mut planned.scenario, target.program.as_deref(), &search_path)
         };
-        find().inspect_err(|why| skip(planned, why)).is_ok()
+        find().inspect_err(|reason| skip(planned, reason)).is_ok()
     });
     if planned.is_empty() { Err(nothing_judged(options.deny_skips)) } else { Ok(servers) }
 }
@@ -248,9 +248,9 @@ fn run_rounds(
                 RunOutcome::WrongKeys(_) => Some((None, Exit::Usage)),
                 // The backend does not support the scenario. This affects no exit code and is the same for
                 // every seed.
-                RunOutcome::Unsupported(why) => {
+                RunOutcome::Unsupported(reason) => {
                     if unsupported.lock().unwrap().insert(path.clone()) {
-                        terminal.line(&format!("{}: {why}", job.planned.scenario.name));
+                        terminal.line(&format!("{}: {reason}", job.planned.scenario.name));
                     }
                     None
                 }

@@ -105,11 +105,11 @@ impl ServerUnderTest {
     /// exits.
     pub fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {
         if let BackendChoice::Attach { file, .. } = &self.backend {
-            let why = file.source().pick(
+            let reason = file.source().pick(
                 "the attach file has no `postgres`: add it with `url`, `server_url` and `password_file`",
                 "it needs a database, which --backend kubernetes does not provide",
             );
-            let missing = || CommandError { exit: Exit::Trouble, why: why.to_owned(), missing: true };
+            let missing = || CommandError { exit: Exit::Trouble, why: reason.to_owned(), missing: true };
             return file.postgres.as_ref().map(drop).ok_or_else(missing);
         }
         let found = services::fetch_or_find(&ProvisionOptions::from_env()?, progress).map_err(|error| {

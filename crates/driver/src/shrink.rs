@@ -102,7 +102,7 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
         return Err(usage(format!("{shown}: a run on the copy of a snapshot cannot be shrunk; {way}")));
     }
     if !shrink::schedule_path(folder).is_file() {
-        let why = match past.info.scenario.stretched_to().and(past.info.scenario.random) {
+        let reason = match past.info.scenario.stretched_to().and(past.info.scenario.random) {
             Some(_) => {
                 "a run of more than 100 faults or one hour cannot be shrunk; repeat it with the same --seed \
                  and a shorter --for, which begins with the same faults"
@@ -112,7 +112,7 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
                  with request bodies need private/"
             }
         };
-        return Err(usage(format!("{shown}: {why}")));
+        return Err(usage(format!("{shown}: {reason}")));
     }
     Ok((past, rows))
 }
@@ -126,14 +126,14 @@ fn report_result(
     tries: u32,
 ) -> Exit {
     let Some(smallest) = &shrunk.smallest else {
-        let why = if shrunk.finished {
+        let reason = if shrunk.finished {
             format!(
                 "the failure did not occur again in {tries} runs: it is rare, or the faults do not cause it"
             )
         } else {
             format!("the search was stopped after {} runs, before the failure occurred again", shrunk.runs)
         };
-        errln!("vaultquake: {why}");
+        errln!("vaultquake: {reason}");
         return Exit::Inconclusive;
     };
     let rows: Vec<_> = rows.iter().map(String::as_str).collect();
@@ -209,8 +209,8 @@ impl Search<'_> {
         let stop = Stop::default();
         let _registered = self.interrupts.register(&stop)?;
         self.terminal.line(&format!("trying {}: {}", faults(steps.len()), words(steps)));
-        let outcome = self.run(steps, &stop).unwrap_or_else(|why| {
-            self.terminal.line(&format!("the run could not be completed: {why}"));
+        let outcome = self.run(steps, &stop).unwrap_or_else(|reason| {
+            self.terminal.line(&format!("the run could not be completed: {reason}"));
             Outcome::Unclear
         });
         if self.interrupts.caught() {
@@ -239,7 +239,7 @@ impl Search<'_> {
         run_beside_nodes(request, &folder, started_at, zero, Arc::new(Quiet), stop)?;
         let judged = judge_and_report(&folder)?;
         let outcome = match &judged.harness_failed {
-            Some(why) => return Err(why.clone().into()),
+            Some(reason) => return Err(reason.clone().into()),
             None => shrink::outcome(&judged.result, self.rows),
         };
         // Only failed runs are kept.

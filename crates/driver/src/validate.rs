@@ -183,19 +183,20 @@ fn check_attach(path: &Path, file: &AttachFile) -> Checked {
         }),
     ];
     for (key, named, check) in secrets {
-        let why = named.filter(|named| is_there(key, named)).and_then(|named| check(named));
-        errors.extend(why.map(|why| format!("{key}: {why}")));
+        let reason = named.filter(|named| is_there(key, named)).and_then(|named| check(named));
+        errors.extend(reason.map(|reason| format!("{key}: {reason}")));
     }
     let tls =
         [("ca_cert", &file.ca_cert), ("client_cert", &file.client_cert), ("client_key", &file.client_key)];
     if !tls.map(|(key, named)| named.as_ref().is_none_or(|named| is_there(key, named))).contains(&false) {
-        errors.extend(tls_of(file).err().map(|why| why.to_string()));
+        errors.extend(tls_of(file).err().map(|reason| reason.to_string()));
     }
     if file.tls_skip_verify {
         errln!("warning: {}: {TLS_NOT_VERIFIED}", path.display());
     }
     if !errors.is_empty() {
-        let errors: Vec<_> = errors.iter().map(|why| format!("error: {}: {why}", path.display())).collect();
+        let errors: Vec<_> =
+            errors.iter().map(|reason| format!("error: {}: {reason}", path.display())).collect();
         return Err(errors.join("\n").into());
     }
     let faults = if file.disposable.is_some() { "allowed" } else { "not allowed without `disposable`" };
@@ -231,8 +232,8 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
         describe_pem(path).map_err(error)?.to_owned()
     } else if let Some(kinds) = seal.filter(|_| !is_yaml) {
         let read: Vec<_> = kinds.iter().map(|kind| OperatorSeal::read(path, kind)).collect();
-        if let (false, Some(Err(why))) = (read.iter().any(Result::is_ok), read.into_iter().next()) {
-            return Err(error(why));
+        if let (false, Some(Err(reason))) = (read.iter().any(Result::is_ok), read.into_iter().next()) {
+            return Err(error(reason));
         }
         "a `seal` stanza for `rehearse --seal`; other settings in the file are not read".to_owned()
     } else if let Ok(keys) = read_unseal_or_recovery_keys(path) {
@@ -244,7 +245,7 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
     } else if let Some(described) = described {
         described.map_err(error)?.to_owned()
     } else if let Some(snapshot) = gzip_file(path) {
-        look_into(snapshot).map_err(|why| error(format!("{}: {why}", path.display())))?;
+        look_into(snapshot).map_err(|reason| error(format!("{}: {reason}", path.display())))?;
         "a snapshot whose checksums are right".to_owned()
     } else if text.is_empty() && describe_pem(path).is_ok() {
         "a certificate".to_owned()

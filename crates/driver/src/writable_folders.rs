@@ -31,9 +31,13 @@ pub fn check_out(out: &Path) -> Result<()> {
 }
 
 /// If the error is about the cache, adds how to choose another cache folder.
-pub fn add_cache_hint(why: String) -> String {
-    let is_about_it = cache_folder().is_ok_and(|cache| why.contains(&*cache.to_string_lossy()));
-    if is_about_it && !why.contains("VAULTQUAKE_CACHE") { format!("{why}; {CACHE_HINT}") } else { why }
+pub fn add_cache_hint(reason: String) -> String {
+    let is_about_it = cache_folder().is_ok_and(|cache| reason.contains(&*cache.to_string_lossy()));
+    if is_about_it && !reason.contains("VAULTQUAKE_CACHE") {
+        format!("{reason}; {CACHE_HINT}")
+    } else {
+        reason
+    }
 }
 
 #[cfg(test)]
@@ -49,8 +53,8 @@ mod tests {
         fs::write(place.path().join("taken"), "a file").unwrap();
         std::os::unix::fs::symlink("nowhere", place.path().join("astray")).unwrap();
         for below in ["taken", "taken/below", "astray"] {
-            let why = check_out(&place.path().join(below)).unwrap_err().to_string();
-            assert!(why.contains(below) && why.ends_with("--out DIR"), "{why}");
+            let reason = check_out(&place.path().join(below)).unwrap_err().to_string();
+            assert!(reason.contains(below) && reason.ends_with("--out DIR"), "{reason}");
         }
     }
 }

@@ -245,8 +245,8 @@ mod tests {
         folder.write_secret("secrets.json", secrets.as_bytes()).unwrap();
         assert_eq!(judged("the canary is vqc").harness_failed, None);
         let leaking = judged("| dnFjMDEyMzQ1Njc4OWFi |");
-        let why = "the canary is in summary.md at byte 2 (base64)";
-        assert_eq!((leaking.harness_failed.as_deref(), leaking.exit()), (Some(why), Exit::Trouble));
+        let reason = "the canary is in summary.md at byte 2 (base64)";
+        assert_eq!((leaking.harness_failed.as_deref(), leaking.exit()), (Some(reason), Exit::Trouble));
     }
 
     #[test]

@@ -179,8 +179,8 @@ impl Case {
         }
         match player.breakdown {
             // Without its orders, a race proves nothing.
-            Some(why) if !player.has_panicked && (evidence.is_none() || self.law == Law::Serializable) => {
-                Err(why.into())
+            Some(reason) if !player.has_panicked && (evidence.is_none() || self.law == Law::Serializable) => {
+                Err(reason.into())
             }
             _ => Ok(evidence),
         }

@@ -27,8 +27,8 @@ impl Response {
         Self(body)
     }
 
-    pub fn missing(why: &str) -> Self {
-        Self::new(NO_RESPONSE, json!({ "errors": [why] }))
+    pub fn missing(reason: &str) -> Self {
+        Self::new(NO_RESPONSE, json!({ "errors": [reason] }))
     }
 
     pub fn status(&self) -> u16 {

@@ -388,7 +388,7 @@ mod tests {
 
     #[test]
     fn an_error_names_the_line_and_quotes_nothing() {
-        for (text, line, why) in [
+        for (text, line, reason) in [
             ("seal \"a\" {\n token = \"hunter2\n}", 2, "closing quote"),
             ("seal \"a\" {\n\n token = hunter2 }", 3, "needs quotes"),
             ("a = 1\nseal \"a\" {\n b = 1\n", 2, "closing brace"),
@@ -407,7 +407,7 @@ mod tests {
             (&"a = ".chars().chain(['['; 100]).collect::<String>(), 1, "too deeply"),
         ] {
             let error = Hcl::parse(text).unwrap_err();
-            assert!(error.line == line && error.why.contains(why), "{text}: {error}");
+            assert!(error.line == line && error.why.contains(reason), "{text}: {error}");
         }
     }
 

@@ -20,12 +20,12 @@ pub struct InputError {
 }
 
 impl InputError {
-    pub fn new(path: &Path, why: impl Into<String>) -> Self {
-        Self::at(path, 0, why)
+    pub fn new(path: &Path, reason: impl Into<String>) -> Self {
+        Self::at(path, 0, reason)
     }
 
-    pub fn at(path: &Path, line: usize, why: impl Into<String>) -> Self {
-        Self { path: Some(path.to_owned()), line, why: why.into() }
+    pub fn at(path: &Path, line: usize, reason: impl Into<String>) -> Self {
+        Self { path: Some(path.to_owned()), line, why: reason.into() }
     }
 
     /// Why the file could not be read.

@@ -108,9 +108,9 @@ mod tests {
             ),
         ] {
             std::fs::write(&path, text).unwrap();
-            let why = read_token(&path).unwrap_err().to_string();
-            assert!(why.contains(found) && !why.contains("hunter2"), "{text}: {why}");
-            assert!(why.starts_with(&path.display().to_string()), "{why}");
+            let reason = read_token(&path).unwrap_err().to_string();
+            assert!(reason.contains(found) && !reason.contains("hunter2"), "{text}: {reason}");
+            assert!(reason.starts_with(&path.display().to_string()), "{reason}");
         }
     }
 

@@ -22,7 +22,7 @@ type LineError = (usize, String);
 /// The file cannot be read, contains something that is not an unseal key, or contains no key. The message
 /// quotes nothing of it.
 pub fn read_unseal_keys(path: &Path) -> Result<Vec<String>, InputError> {
-    keys_of(&read_text(path)?).map_err(|(line, why)| InputError::at(path, line, why))
+    keys_of(&read_text(path)?).map_err(|(line, reason)| InputError::at(path, line, reason))
 }
 
 /// Like [`read_unseal_keys`], but a file without unseal keys may have recovery keys. They make a root token
@@ -31,13 +31,13 @@ pub fn read_unseal_keys(path: &Path) -> Result<Vec<String>, InputError> {
 /// # Errors
 /// As for [`read_unseal_keys`].
 pub fn read_unseal_or_recovery_keys(path: &Path) -> Result<Vec<String>, InputError> {
-    any_keys_of(&read_text(path)?).map_err(|(line, why)| InputError::at(path, line, why))
+    any_keys_of(&read_text(path)?).map_err(|(line, reason)| InputError::at(path, line, reason))
 }
 
 fn any_keys_of(text: &str) -> Result<Vec<String>, LineError> {
     match keys_of(text) {
         // Recovery keys are saved in the same formats under other names.
-        Err((0, why)) if why == none(true) => {
+        Err((0, reason)) if reason == none(true) => {
             let renamed = match serde_saphyr::from_str::<Value>(text).or_else(|_| serde_json::from_str(text))
             {
                 Ok(value) if is_structured(text) => {
@@ -266,9 +266,9 @@ mod tests {
             ("{ \"recovery_keys_b64\": [] }".into(), 0, "recovery keys"),
             ("# nothing\n".into(), 0, "no unseal key"),
         ] {
-            let (at, why) = keys_of(&text).unwrap_err();
-            assert_eq!(at, line, "{text}: {why}");
-            assert!(why.contains(kind) && !why.contains("hunter2") && !why.contains(&a), "{why}");
+            let (at, reason) = keys_of(&text).unwrap_err();
+            assert_eq!(at, line, "{text}: {reason}");
+            assert!(reason.contains(kind) && !reason.contains("hunter2") && !reason.contains(&a), "{reason}");
         }
     }
 }

@@ -250,8 +250,10 @@ mod tests {
     fn other_files_are_not_taken_and_one_that_does_not_run_is_an_error() {
         assert!(client("a.hcl", "storage \"raft\" {}\nlistener \"tcp\" {}").is_none());
         assert!(client("a.md", "Write:\nauto_auth {").is_none());
-        let why = |text| client("a.hcl", text).unwrap().err().unwrap().to_string();
-        assert!(why("auto_auth {}\nexit_after_auth = true").starts_with("a.hcl:2: with `exit_after_auth`"));
-        assert!(why("auto_auth {").starts_with("a.hcl:1"));
+        let reason = |text| client("a.hcl", text).unwrap().err().unwrap().to_string();
+        assert!(
+            reason("auto_auth {}\nexit_after_auth = true").starts_with("a.hcl:2: with `exit_after_auth`")
+        );
+        assert!(reason("auto_auth {").starts_with("a.hcl:1"));
     }
 }

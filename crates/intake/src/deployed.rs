@@ -85,8 +85,8 @@ impl Deployed {
         }
     }
 
-    pub fn leave(&mut self, path: &Path, why: impl Into<String>) {
-        self.unread.push(UnreadFile { path: path.to_owned(), why: why.into() });
+    pub fn leave(&mut self, path: &Path, reason: impl Into<String>) {
+        self.unread.push(UnreadFile { path: path.to_owned(), why: reason.into() });
     }
 
     /// The texts of all configurations.

@@ -73,8 +73,8 @@ impl Deployment {
         push_new(&mut self.files, TakenFile::new(path, taken_for));
     }
 
-    pub(crate) fn leave(&mut self, path: &Path, why: &str) {
-        self.unread.push(UnreadFile { path: path.to_owned(), why: why.to_owned() });
+    pub(crate) fn leave(&mut self, path: &Path, reason: &str) {
+        self.unread.push(UnreadFile { path: path.to_owned(), why: reason.to_owned() });
     }
 
     /// The files that were taken, or named with the reason why not.

@@ -335,8 +335,8 @@ mod tests {
         {
             let source = source(&GROUPS.replace(old, new));
             assert!(is_rule_file(&source));
-            let why = read(vec![source]).err().unwrap().to_string();
-            assert!(why.contains(place) && !why.contains("hunter2"), "{why}");
+            let reason = read(vec![source]).err().unwrap().to_string();
+            assert!(reason.contains(place) && !reason.contains("hunter2"), "{reason}");
         }
     }
 

@@ -27,9 +27,9 @@ use vaultquake_kubernetes::rbac_role::further_runners;
 /// Refuses at once what the first fault would only find out.
 pub async fn check_features(api: &KubeApi, options: &KubeOptions) -> Result<(), CommandError> {
     if options.features.chaos_mesh && !has_chaos_mesh(api).await.map_err(setup_failed)? {
-        let why = "--chaos-mesh: this cluster has no Chaos Mesh; install it, or leave the option out to cut \
+        let reason = "--chaos-mesh: this cluster has no Chaos Mesh; install it, or leave the option out to cut \
                    with network policies";
-        return Err(usage(why));
+        return Err(usage(reason));
     }
     Ok(())
 }
@@ -171,7 +171,7 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, CommandError> {
         let identity = options.client_cert.clone().zip(options.client_key.clone());
         let preflight = plan(&api, &layout, options, &planned, options.ca_cert.clone(), identity).await?;
         let verification = preflight.run(None).await.map_err(|obstacle| match obstacle {
-            Obstacle::Tls(why) => setup_failed(why),
+            Obstacle::Tls(reason) => setup_failed(reason),
             Obstacle::Network { failures, .. } => setup_failed(format!(
                 "this machine cannot reach {}; remove --load-from here to send the load from a pod",
                 failures.join(", ")

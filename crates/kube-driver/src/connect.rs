@@ -20,8 +20,8 @@ pub async fn open(place: &KubeLocation) -> Result<KubeApi, CommandError> {
     KubeApi::open(Some(&context), &namespace).await.map_err(setup_failed)
 }
 
-pub fn setup_failed(why: impl ToString) -> CommandError {
-    CommandError::setup(why)
+pub fn setup_failed(reason: impl ToString) -> CommandError {
+    CommandError::setup(reason)
 }
 
 pub fn interruption() -> CommandError {

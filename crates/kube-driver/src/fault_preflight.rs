@@ -37,9 +37,9 @@ pub async fn check_faults(
         check_drains(api, servers, &args.kube, &drained).await?;
     }
     if args.kube.to_image.is_some() && steps.iter().any(|step| step.fault == FaultKind::Downgrade) {
-        let why = "--to-image names the image of one version, and a `downgrade` needs another; leave the \
+        let reason = "--to-image names the image of one version, and a `downgrade` needs another; leave the \
                    option out, so that only the tag changes";
-        return Err(usage(why));
+        return Err(usage(reason));
     }
     if steps.iter().any(|step| step.fault == FaultKind::Upgrade) {
         check_upgrade(api, servers, args, planned.len() > 1).await?;
@@ -153,7 +153,7 @@ async fn check_upgrade(
         if is_one_of_several && args.to.is_none() {
             return Ok(());
         }
-        let why = format!(
+        let reason = format!(
             "the servers' image {} is {}, and the upgrade is to {}@{}; name the version with --to, as in \
              `--to {}@VERSION`, or the image of the other product with --to-image",
             servers.image(),
@@ -162,7 +162,7 @@ async fn check_upgrade(
             to.version,
             servers.product.name()
         );
-        return Err(usage(why));
+        return Err(usage(reason));
     }
     let image = image_of_upgrade(servers, named, &to.version).map_err(refusal)?;
     errln!("a pod pulls {image} and reports its version");
@@ -172,7 +172,7 @@ async fn check_upgrade(
     match image_trial::run(api, servers, &wanted, PULLED_WITHIN).await {
         Ok(reported) => errln!("it is {reported}"),
         Err(TrialFailure::Interrupted) => return Err(interruption()),
-        Err(TrialFailure::Unfit(why)) => return Err(usage(format!("{unchanged}: {why}"))),
+        Err(TrialFailure::Unfit(reason)) => return Err(usage(format!("{unchanged}: {reason}"))),
         Err(failure) if is_new => {
             let way_out = "if you know that the image is right, put it into the chart's values first";
             return Err(setup_failed(format!("{unchanged}, because {failure}; {way_out}")));
@@ -222,9 +222,9 @@ mod tests {
     #[test]
     fn the_node_of_the_leader_is_enough_to_drain_the_leader() {
         assert_eq!(refusal_of(Target::Leader, &["node-1"]), None);
-        let why =
+        let reason =
             "`drain: leader` can hit vault-1 on node-1, which --drain does not name; add --drain node-1";
-        assert_eq!(refusal_of(Target::Leader, &["node-0"]).unwrap(), why);
+        assert_eq!(refusal_of(Target::Leader, &["node-0"]).unwrap(), reason);
     }
 
     #[test]

@@ -44,8 +44,8 @@ pub async fn recover(
             errors.extend(run(api, "heal-drain", &order).await.err().map(|error| error.to_string()));
         }
     }
-    if let Err(why) = open_and_clean(api, layout, options, verification, &mut errors).await {
-        errors.push(why.into());
+    if let Err(reason) = open_and_clean(api, layout, options, verification, &mut errors).await {
+        errors.push(reason.into());
     }
     errors
 }

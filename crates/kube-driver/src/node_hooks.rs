@@ -68,7 +68,7 @@ pub async fn host_hook(
             Err(error) => Err(Error::from(error).context("its command is gone")),
         },
     };
-    done.map_err(|why| KubeError::failed(&format!("`{}` of the node {node}", options.hook), why))?;
+    done.map_err(|reason| KubeError::failed(&format!("`{}` of the node {node}", options.hook), reason))?;
     Ok(format!("`{}` was done to the node {node}", options.hook))
 }
 

@@ -49,8 +49,8 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
         ));
     }
     let refusal = |planned: &LoadedScenario| vaultquake_run::runner::refusal_if_attached(&planned.scenario);
-    if let Some(why) = planned.iter().find_map(refusal) {
-        return Err(usage(why));
+    if let Some(reason) = planned.iter().find_map(refusal) {
+        return Err(usage(reason));
     }
     check_out(&args.out).map_err(setup_failed)?;
     let runtime = runtime()?;
@@ -73,7 +73,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
         let image = options.runner_image.as_deref();
         let pods = wanted.iter().map(pods_of).sum();
         let placement = Placement { image, avoid: &avoid, patch: &inputs.patch, pods };
-        let pod = manifest(RUNNER, &layout, &placement).map_err(|why| bad_patch(options, &why))?;
+        let pod = manifest(RUNNER, &layout, &placement).map_err(|reason| bad_patch(options, &reason))?;
         let preparation =
             Preparation { api: &api, servers: &layout, args, planned: &planned, inputs: &inputs, placement };
         let preflight = plan(&api, &layout, options, &planned, inputs.ca_cert(), inputs.identity()).await?;
@@ -105,8 +105,8 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
                 runner.remove().await.map_err(setup_failed)?;
                 Ok(exit)
             }
-            Err(why) => {
-                errln!("vaultquake: {why}; the cluster is healed from here");
+            Err(reason) => {
+                errln!("vaultquake: {reason}; the cluster is healed from here");
                 let _ = runner.remove().await;
                 let left = recover(&api, &layout, options, &verification).await;
                 let left = if left.is_empty() { "nothing is left".to_owned() } else { left.join("; ") };
@@ -158,8 +158,8 @@ async fn restore(lost_nodes: &BTreeSet<String>, options: &KubeOptions) {
         return;
     };
     for node in lost_nodes {
-        if let Err(why) = run_command(hook, command, node, true).await {
-            errln!("vaultquake: the node {node} could not be started again: {why}");
+        if let Err(error) = run_command(hook, command, node, true).await {
+            errln!("vaultquake: the node {node} could not be started again: {error}");
         }
     }
 }
@@ -204,8 +204,8 @@ async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit> {
                 let is_dead = runner.is_dead().await.unwrap_or(false);
                 if is_dead || heard.elapsed() > GIVEN_UP_AFTER {
                     restore(&lost_nodes, &args.kube).await;
-                    let why = runner.cause_of_end().await.unwrap_or_else(|| error.to_string());
-                    bail!("the runner pod does not answer any more: {why}");
+                    let reason = runner.cause_of_end().await.unwrap_or_else(|| error.to_string());
+                    bail!("the runner pod does not answer any more: {reason}");
                 }
             }
             Err(_) => {}

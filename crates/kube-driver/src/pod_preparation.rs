@@ -59,7 +59,7 @@ impl Inputs {
         let text = options.runner_patch.as_deref().map(read_text).transpose();
         let text = text.map_err(|error| usage(format!("--runner-patch: {error}")))?;
         let patch =
-            text.as_deref().map(PodPatch::parse).transpose().map_err(|why| bad_patch(options, &why))?;
+            text.as_deref().map(PodPatch::parse).transpose().map_err(|reason| bad_patch(options, &reason))?;
         Ok(Self { files, patch: patch.unwrap_or_default() })
     }
 
@@ -83,9 +83,9 @@ impl Inputs {
     }
 }
 
-pub fn bad_patch(options: &KubeOptions, why: &vaultquake_model::error::Error) -> CommandError {
+pub fn bad_patch(options: &KubeOptions, reason: &vaultquake_model::error::Error) -> CommandError {
     let path = options.runner_patch.clone().unwrap_or_default();
-    usage(format!("--runner-patch: {}: {why}", path.display()))
+    usage(format!("--runner-patch: {}: {reason}", path.display()))
 }
 
 pub struct Preparation<'p> {
@@ -172,7 +172,7 @@ impl Preparation<'_> {
         let printed = runner.run("kube-preflight").await.map_err(setup_failed)?;
         match serde_json::from_slice(&printed).map_err(setup_failed)? {
             Ok(verification) => Ok(verification),
-            Err(Obstacle::Tls(why)) => Err(setup_failed(why)),
+            Err(Obstacle::Tls(reason)) => Err(setup_failed(reason)),
             // A network policy treats all servers alike.
             Err(Obstacle::Network { failures, reaches_api_server: true, .. })
                 if failures.len() < preflight.servers.len() =>
@@ -214,7 +214,8 @@ impl Preparation<'_> {
         let placement = Placement { avoid: &avoid, ..self.placement };
         let mut further = Vec::new();
         for name in further_runners(options.features.runners()) {
-            let pod = manifest(&name, self.servers, &placement).map_err(|why| bad_patch(options, &why))?;
+            let pod =
+                manifest(&name, self.servers, &placement).map_err(|error| bad_patch(options, &error))?;
             further.push(first.start_further(pod).await.map_err(setup_failed)?);
         }
         Ok(further)
@@ -248,8 +249,8 @@ async fn bring_client_configs(runner: &Runner, planned: &LoadedScenario) -> Resu
         let folder =
             std::path::absolute(&planned.path).and_then(|path| path.with_file_name("").canonicalize());
         let Ok(name) = config.path.strip_prefix(folder.map_err(setup_failed)?) else {
-            let why = "the runner pod gets only files from the scenario's folder; copy it there";
-            return Err(usage(format!("{}: {why}", config.path.display())));
+            let reason = "the runner pod gets only files from the scenario's folder; copy it there";
+            return Err(usage(format!("{}: {reason}", config.path.display())));
         };
         let name = format!("scenarios/{}", name.display());
         runner.put(&name, config.text.as_bytes(), "600").await.map_err(setup_failed)?;

@@ -122,13 +122,13 @@ impl Preflight {
 
 /// What went wrong.
 async fn connect((name, address): (String, SocketAddr)) -> Option<String> {
-    let why = match tokio::time::timeout(CONNECTED_WITHIN, TcpStream::connect(address)).await {
+    let reason = match tokio::time::timeout(CONNECTED_WITHIN, TcpStream::connect(address)).await {
         Ok(Ok(_)) => return None,
         Ok(Err(error)) if error.kind() == ErrorKind::ConnectionRefused => "connection refused".to_owned(),
         Ok(Err(error)) => error.to_string(),
         Err(_) => format!("no response within {} s", CONNECTED_WITHIN.as_secs()),
     };
-    Some(format!("{name} at {address} ({why})"))
+    Some(format!("{name} at {address} ({reason})"))
 }
 
 fn endpoint(address: SocketAddr, tls: &TlsMaterial, name: &str) -> Result<Endpoint> {
@@ -371,9 +371,9 @@ mod tests {
     }
 
     async fn refusal(preflight: &Preflight) -> String {
-        let Err(Obstacle::Tls(why)) = preflight.run(None).await else { panic!("not refused") };
-        assert!(!why.contains("attach") && !why.contains("VAULT_"), "{why}");
-        why
+        let Err(Obstacle::Tls(reason)) = preflight.run(None).await else { panic!("not refused") };
+        assert!(!reason.contains("attach") && !reason.contains("VAULT_"), "{reason}");
+        reason
     }
 
     #[tokio::test]
@@ -403,11 +403,11 @@ mod tests {
     #[tokio::test]
     async fn a_foreign_name_is_refused_with_an_option_that_works() {
         let mut preflight = cluster(&ca("right"), ["*.example.com bank.example"; 2], false).await;
-        let why = refusal(&preflight).await;
-        assert!(why.contains("is for *.example.com, bank.example,"), "{why}");
+        let reason = refusal(&preflight).await;
+        assert!(reason.contains("is for *.example.com, bank.example,"), "{reason}");
         preflight.tls.as_mut().unwrap().server_name = Some("wrong".to_owned());
         assert!(refusal(&preflight).await.contains("not for --tls-server-name wrong"));
-        preflight.tls.as_mut().unwrap().server_name = why.rsplit(' ').next().map(str::to_owned);
+        preflight.tls.as_mut().unwrap().server_name = reason.rsplit(' ').next().map(str::to_owned);
         assert_eq!(preflight.run(None).await.unwrap().shared_name.unwrap(), "v-0.example.com");
     }
 

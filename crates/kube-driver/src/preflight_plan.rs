@@ -65,11 +65,11 @@ pub async fn plan(
     let mut preflight = Preflight::default();
     for pod in servers.pod_names() {
         let ip = servers.pod(&pod).and_then(|it| it.status.as_ref()?.pod_ip.as_ref()?.parse::<IpAddr>().ok());
-        let why = || {
+        let reason = || {
             let describe = format!("kubectl --namespace {} describe pod {pod}", api.namespace);
             setup_failed(format!("the server {pod} does not run; `{describe}` says why"))
         };
-        preflight.servers.insert(pod.clone(), SocketAddr::new(ip.ok_or_else(why)?, servers.port()));
+        preflight.servers.insert(pod.clone(), SocketAddr::new(ip.ok_or_else(reason)?, servers.port()));
     }
     if !servers.is_tls() {
         return Ok(preflight);
@@ -77,9 +77,9 @@ pub async fn plan(
     let found = match ca_cert {
         Some(_) => Vec::new(),
         None => trust_files(api, servers).await.map_err(|error| {
-            let why =
+            let reason =
                 format!("the CA cannot be read in the servers' pods ({error}); name it with --ca-cert FILE");
-            setup_failed(why)
+            setup_failed(reason)
         })?,
     };
     let named = servers.named_services();

@@ -49,7 +49,7 @@ impl<'r> Installation<'r> {
             None => Self::new(resources, set).is_some_and(|found| found.is_labelled_as_server()),
         };
         let found: Vec<&StatefulSet> = sets.iter().copied().filter(is_wanted).collect();
-        let why = match (found.as_slice(), wanted) {
+        let reason = match (found.as_slice(), wanted) {
             ([set], _) => match Self::new(resources, set) {
                 Some(found) => return Ok(found),
                 None => format!(
@@ -73,7 +73,7 @@ impl<'r> Installation<'r> {
                 format!("several StatefulSets have servers; name one with --statefulset: {}", names(several))
             }
         };
-        Err(why.into())
+        Err(reason.into())
     }
 
     /// `None` if none of its containers is a server.

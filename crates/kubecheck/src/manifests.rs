@@ -128,7 +128,7 @@ pub fn tidy(value: &mut Value) {
 
 /// Names the field and the type that it must have. The rest of the parser's message quotes the value.
 pub fn wrong_type(error: serde_path_to_error::Error<serde_json::Error>) -> String {
-    let why = error.inner().to_string();
-    let expected = why.rsplit_once(", expected ").map_or("another value", |(_, expected)| expected);
+    let reason = error.inner().to_string();
+    let expected = reason.rsplit_once(", expected ").map_or("another value", |(_, expected)| expected);
     format!("`{}` must be {expected}", error.path())
 }

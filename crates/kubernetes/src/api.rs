@@ -34,8 +34,8 @@ pub enum KubeError {
 type Result<T, E = KubeError> = std::result::Result<T, E>;
 
 impl KubeError {
-    pub fn failed(what: &str, why: impl ToString) -> Self {
-        Self::Failed { what: what.to_owned(), why: why.to_string() }
+    pub fn failed(what: &str, reason: impl ToString) -> Self {
+        Self::Failed { what: what.to_owned(), why: reason.to_string() }
     }
 
     pub fn is_code(&self, wanted: u16) -> bool {
@@ -172,8 +172,8 @@ impl KubeApi {
                 if !read.contexts.iter().any(|known| known.name == context) {
                     let known: Vec<_> = read.contexts.iter().map(|known| known.name.as_str()).collect();
                     let known = if known.is_empty() { "no context".to_owned() } else { known.join(", ") };
-                    let why = format!("the kubeconfig has no context `{context}`; it has {known}");
-                    return Err(KubeError::Config(why.into()));
+                    let reason = format!("the kubeconfig has no context `{context}`; it has {known}");
+                    return Err(KubeError::Config(reason.into()));
                 }
                 of_kubeconfig = take_proxy(&mut read, context);
                 let options =
@@ -182,8 +182,9 @@ impl KubeApi {
                 config.map_err(|error| KubeError::Config(error.into()))?
             }
             None => kube::Config::incluster().map_err(|_| {
-                let why = "name the context of your kubeconfig with --context; the current one is never used";
-                KubeError::Config(why.into())
+                let reason =
+                    "name the context of your kubeconfig with --context; the current one is never used";
+                KubeError::Config(reason.into())
             })?,
         };
         config.proxy_url = None;
@@ -259,7 +260,7 @@ impl KubeApi {
         let what = format!("a command in {pod}");
         let running = async {
             let process = self.start_in(pod, container, command, input.is_some(), &what).await?;
-            Self::wait_for_end(process, input).await.map_err(|why| KubeError::failed(&what, why))
+            Self::wait_for_end(process, input).await.map_err(|error| KubeError::failed(&what, error))
         };
         let done = tokio::time::timeout(within, running).await;
         done.map_err(|_| KubeError::failed(&what, format!("not done within {} s", within.as_secs())))?

@@ -42,8 +42,8 @@ impl NamedProxy {
     }
 
     /// The sentence for an API server that was not reached.
-    pub fn explain(&self, why: &str) -> String {
-        format!("{why}. To connect without {}, {}", self.setting, self.way_around)
+    pub fn explain(&self, reason: &str) -> String {
+        format!("{reason}. To connect without {}, {}", self.setting, self.way_around)
     }
 
     pub fn client(&self, mut config: kube::Config) -> Result<kube::Client> {
@@ -53,7 +53,7 @@ impl NamedProxy {
             return kube::Client::try_from(config).map_err(Into::into);
         }
         let proxy = Proxy::new(self.setting, url, self.way_around.clone());
-        let proxy = Arc::new(proxy.explain(|why| format!("{}: {why}", self.setting))?);
+        let proxy = Arc::new(proxy.explain(|error| format!("{}: {error}", self.setting))?);
         through(proxy, config).map_err(Into::into)
     }
 }

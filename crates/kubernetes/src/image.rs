@@ -23,7 +23,7 @@ impl Image {
             Some((repository, tag)) if !tag.contains('/') => (repository, Some(tag)),
             _ => (rest, None),
         };
-        let why = if !is_repository(repository) {
+        let reason = if !is_repository(repository) {
             "its name must be like `quay.io/openbao/openbao`, in lower case and without a scheme"
         } else if tag.is_some_and(|tag| tag.contains('+')) {
             "a tag cannot contain `+`; the version 1.21.1+ent has the tag 1.21.1-ent"
@@ -36,7 +36,7 @@ impl Image {
             let digest = digest.map(str::to_owned);
             return Ok(Self { repository: repository.to_owned(), tag, digest });
         };
-        bail!("`{}` is not a valid image: {why}", text.escape_debug())
+        bail!("`{}` is not a valid image: {reason}", text.escape_debug())
     }
 
     /// The image that an upgrade of `present` installs: the `named` one, or else the same with another
@@ -147,7 +147,7 @@ mod tests {
 
     #[test]
     fn what_no_node_could_pull_is_refused() {
-        for (image, why) in [
+        for (image, reason) in [
             ("hashicorp/vault-enterprise:1.21.1+ent", "1.21.1-ent"),
             ("hashicorp/Vault:2.0.1", "lower case"),
             ("https://quay.io/openbao/openbao:2.7.2", "scheme"),
@@ -158,7 +158,7 @@ mod tests {
             ("vault@2.0.1", "its digest"),
             ("vault@sha256:00", "its digest"),
         ] {
-            assert!(Image::parse(image).unwrap_err().to_string().contains(why), "{image}");
+            assert!(Image::parse(image).unwrap_err().to_string().contains(reason), "{image}");
         }
         assert!(Image::of_upgrade("vault:1.21.4", None, "2.0.1 x").is_err());
         assert!(Image::parse("Registry.example:5000/a__b/c--d.e:_1").is_ok());

@@ -70,7 +70,7 @@ pub async fn run(
         _ = tokio::signal::ctrl_c() => Err(TrialFailure::Interrupted),
     };
     pods.delete_with(POD, &only(&pod).grace_period(0)).await?;
-    judge(&output?, wanted).map_err(|why| TrialFailure::Unfit(why.into()))
+    judge(&output?, wanted).map_err(|error| TrialFailure::Unfit(error.into()))
 }
 
 /// The program that the StatefulSet starts. Vault's chart starts `vault`, whatever the image is.
@@ -135,19 +135,19 @@ async fn output_of(api: &KubeApi, image: &Image, within: Duration) -> Result<Str
             return Ok(api.log(&format!("get the log of {POD}"), POD, CONTAINER, params).await?);
         }
         // The kubelet has refused or evicted it, or it has less memory than a server.
-        let is_ours = |why: &str| {
-            pod.status.as_ref().is_some_and(|it| it.reason.is_some()) || why.contains("OOMKilled")
+        let is_ours = |reason: &str| {
+            pod.status.as_ref().is_some_and(|it| it.reason.is_some()) || reason.contains("OOMKilled")
         };
         match state_of(&pod, CONTAINER, &[]) {
-            PodState::Failed(why) if is_ours(&why) => return Err(TrialFailure::NotTried(why)),
-            PodState::Failed(why) => {
+            PodState::Failed(reason) if is_ours(&reason) => return Err(TrialFailure::NotTried(reason)),
+            PodState::Failed(reason) => {
                 let way_out = "check --to, or name the image with --to-image";
                 return Err(TrialFailure::Unfit(format!(
-                    "no server would start with {image}: {why}; {way_out}"
+                    "no server would start with {image}: {reason}; {way_out}"
                 )));
             }
-            PodState::Blocked(why) if began.elapsed() > BLOCKED_FOR => {
-                return Err(TrialFailure::NotTried(why));
+            PodState::Blocked(reason) if began.elapsed() > BLOCKED_FOR => {
+                return Err(TrialFailure::NotTried(reason));
             }
             _ if began.elapsed() > within => {
                 return Err(TrialFailure::NotTried(format!(

@@ -49,7 +49,7 @@ pub async fn trust_files(api: &KubeApi, servers: &Installation<'_>) -> Result<Ve
         match api.run_in(&pod, servers.container_name(), &command, None, READ_WITHIN).await {
             Ok(ran) => match ran.failed {
                 None => add_files(&String::from_utf8_lossy(&ran.stdout), &mut found),
-                Some(why) => failure = Some(KubeError::failed(&format!("a command in {pod}"), why)),
+                Some(reason) => failure = Some(KubeError::failed(&format!("a command in {pod}"), reason)),
             },
             Err(error) => failure = Some(error),
         }

@@ -23,7 +23,7 @@ impl FromStr for Share {
 
     fn from_str(text: &str) -> Result<Self, QuantityError> {
         let wrong =
-            |why: &str| QuantityError(format!("`{text}` is not a share: {why}; write for example 10%"));
+            |reason: &str| QuantityError(format!("`{text}` is not a share: {reason}; write for example 10%"));
         let number = text.trim().strip_suffix('%').ok_or_else(|| wrong("`%` is missing"))?;
         let percent: f64 = number.trim().parse().map_err(|_| wrong("a number is expected before `%`"))?;
         if !(0.0..=100.0).contains(&percent) {
@@ -44,9 +44,9 @@ impl FromStr for ByteRate {
     type Err = QuantityError;
 
     fn from_str(text: &str) -> Result<Self, QuantityError> {
-        let wrong = |why: &str| {
+        let wrong = |reason: &str| {
             QuantityError(format!(
-                "`{text}` is not a bandwidth: {why}; write for example 1MB/s, 500kB/s or 8Mbit/s"
+                "`{text}` is not a bandwidth: {reason}; write for example 1MB/s, 500kB/s or 8Mbit/s"
             ))
         };
         let (number, unit) = leading_number(text.trim()).ok_or_else(|| wrong("a number is expected"))?;

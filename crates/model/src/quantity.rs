@@ -58,9 +58,9 @@ impl FromStr for Span {
     type Err = QuantityError;
 
     fn from_str(text: &str) -> Result<Self, QuantityError> {
-        let wrong = |why: &str| {
+        let wrong = |reason: &str| {
             QuantityError(format!(
-                "`{text}` is not a duration: {why}; write for example 250ms, 10s, 1m30s or 1h"
+                "`{text}` is not a duration: {reason}; write for example 250ms, 10s, 1m30s or 1h"
             ))
         };
         let mut rest = text.trim();
@@ -115,8 +115,9 @@ impl FromStr for Rate {
     type Err = QuantityError;
 
     fn from_str(text: &str) -> Result<Self, QuantityError> {
-        let wrong =
-            |why: &str| QuantityError(format!("`{text}` is not a rate: {why}; write for example 150/s"));
+        let wrong = |reason: &str| {
+            QuantityError(format!("`{text}` is not a rate: {reason}; write for example 150/s"))
+        };
         let (number, unit) = text.trim().split_once('/').ok_or_else(|| wrong("`/s` is missing"))?;
         let number: f64 = number.trim().parse().map_err(|_| wrong("a number is expected before `/`"))?;
         let per_second = match unit.trim() {
@@ -150,9 +151,9 @@ impl FromStr for ByteCount {
     type Err = QuantityError;
 
     fn from_str(text: &str) -> Result<Self, QuantityError> {
-        let wrong = |why: &str| {
+        let wrong = |reason: &str| {
             QuantityError(format!(
-                "`{text}` is not an amount of bytes: {why}; write for example 64MB or 64MiB"
+                "`{text}` is not an amount of bytes: {reason}; write for example 64MB or 64MiB"
             ))
         };
         let (number, unit) = leading_number(text.trim()).ok_or_else(|| wrong("a number is expected"))?;

@@ -61,16 +61,16 @@ pub fn plugins(path: &Path) -> Result<PathBuf> {
 /// Reads the whole snapshot. Returns it with its seal.
 pub fn snapshot(path: &Path) -> Result<(SnapshotSeen, SealSeen)> {
     if path.is_dir() {
-        let why = format!(
+        let reason = format!(
             "--snapshot: {} is a folder, which only --restore and --migrate take; name one file in it",
             path.display()
         );
-        return Err(why.into());
+        return Err(reason.into());
     }
     let file =
         File::open(path).explain(|error| format!("--snapshot: cannot read {}: {error}", path.display()))?;
     let seen = look_into(file)
-        .explain(|why| format!("--snapshot: {}: {why}; save it again with {SAVE}", path.display()))?;
+        .explain(|reason| format!("--snapshot: {}: {reason}; save it again with {SAVE}", path.display()))?;
     let seal = seen.seal.clone().ok_or(
         "--snapshot: it does not say how its cluster is unsealed, so it is not a snapshot of OpenBao or \
              HashiCorp Vault with Raft storage",
@@ -106,9 +106,9 @@ pub fn space(out: &Path, bytes: u64) -> Result<()> {
 }
 
 /// An unknown metric prevents nothing.
-fn enough(free_mib: io::Result<u64>, needed_mib: u64, why: impl Fn(u64) -> String) -> Result<()> {
+fn enough(free_mib: io::Result<u64>, needed_mib: u64, reason: impl Fn(u64) -> String) -> Result<()> {
     match free_mib {
-        Ok(free_mib) if free_mib < needed_mib => Err(why(free_mib).into()),
+        Ok(free_mib) if free_mib < needed_mib => Err(reason(free_mib).into()),
         _ => Ok(()),
     }
 }
@@ -181,7 +181,7 @@ mod tests {
             keys(&path).map_err(|error| error.to_string())
         };
         assert_eq!(with_mode(0o600).unwrap().len(), 1);
-        let why = with_mode(0o640).unwrap_err();
-        assert!(why.contains(&format!("`chmod 600 {}`", path.display())), "{why}");
+        let reason = with_mode(0o640).unwrap_err();
+        assert!(reason.contains(&format!("`chmod 600 {}`", path.display())), "{reason}");
     }
 }

@@ -233,11 +233,11 @@ mod tests {
         let whole = packed(&[("state.bin", b"state"), (SUMS, sums.as_bytes())]);
         let seen = look_into(&whole[..]).unwrap();
         assert_eq!((seen.bytes, seen.sha256), (whole.len() as u64, Sha256::of(&whole)));
-        let why = |files: &[(&str, &[u8])]| look_into(&packed(files)[..]).unwrap_err();
-        assert!(why(&[("state.bin", b"stale"), (SUMS, sums.as_bytes())]).contains("is not the one in"));
-        assert!(why(&[(SUMS, sums.as_bytes())]).contains("state.bin is missing"));
-        assert!(why(&[("state.bin", b"state"), (SUMS, b"")]).contains("does not name"));
-        assert!(why(&[("state.bin", b"state")]).contains("no SHA256SUMS"));
+        let reason = |files: &[(&str, &[u8])]| look_into(&packed(files)[..]).unwrap_err();
+        assert!(reason(&[("state.bin", b"stale"), (SUMS, sums.as_bytes())]).contains("is not the one in"));
+        assert!(reason(&[(SUMS, sums.as_bytes())]).contains("state.bin is missing"));
+        assert!(reason(&[("state.bin", b"state"), (SUMS, b"")]).contains("does not name"));
+        assert!(reason(&[("state.bin", b"state")]).contains("no SHA256SUMS"));
         assert!(look_into(&whole[..whole.len() / 2]).unwrap_err().contains("damaged"));
         assert!(look_into(&whole[..whole.len() - 4]).unwrap_err().contains("damaged"));
         assert!(look_into(&b""[..]).is_err() && look_into(&b"{\"errors\":[]}"[..]).is_err());

@@ -57,9 +57,9 @@ pub fn unexercised(result: &RunResult) -> Vec<(String, String)> {
 
 /// Explains the rows without a limit, if there are any.
 pub fn without_limits(result: &RunResult) -> Option<&'static str> {
-    let why = "This run used your files, so the limits of the built-in blueprint do not apply. To set your \
+    let reason = "This run used your files, so the limits of the built-in blueprint do not apply. To set your \
                own, add `objectives` to a copy of the scenario.";
-    result.objectives.iter().any(|row| !row.has_limit()).then_some(why)
+    result.objectives.iter().any(|row| !row.has_limit()).then_some(reason)
 }
 
 fn is_unexercised(row: &ObjectiveRow) -> bool {

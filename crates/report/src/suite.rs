@@ -124,8 +124,8 @@ fn word(run: &SuiteRun) -> &'static str {
 
 /// The result of one run, while the night goes on.
 pub fn suite_run_line(run: &SuiteRun) -> String {
-    let why = if run.verdict == Some(Verdict::Pass) { String::new() } else { format!(": {}", run.said) };
-    format!("{}  {}{why}", word(run), run.item)
+    let reason = if run.verdict == Some(Verdict::Pass) { String::new() } else { format!(": {}", run.said) };
+    format!("{}  {}{reason}", word(run), run.item)
 }
 
 /// A night can fail although all its runs have passed, and pass although a promise is missed.

@@ -72,7 +72,7 @@ pub fn snapshot(rehearsal: &Rehearsal) -> Option<String> {
     let SnapshotFirst { node, bytes, sha256, took_ms, trouble } = rehearsal.snapshot.as_ref()?;
     let through = node.as_ref().map(|node| format!(", through {node}")).unwrap_or_default();
     let outcome = match trouble {
-        Some(why) => format!("none: {why}"),
+        Some(reason) => format!("none: {reason}"),
         None => {
             let digest = sha256.get(..12).unwrap_or(sha256);
             let took = number_format::duration(*took_ms);

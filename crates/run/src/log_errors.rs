@@ -41,10 +41,10 @@ mod tests {
 
     #[test]
     fn the_reasons_of_the_server_are_taken_from_the_log() {
-        let refused = |why: &str| {
+        let refused = |reason: &str| {
             format!(
                 "12:00 [ERROR] auth: error authenticating:\n  error=\n  | Error making API request.\n  | * \
-                 {why}\n"
+                 {reason}\n"
             )
         };
         let log =

@@ -28,7 +28,7 @@ pub fn built_in_blueprints() -> Vec<&'static str> {
 /// The name is unknown, or the file has errors.
 pub fn find_blueprint(name: &str) -> Result<Blueprint, FileErrors> {
     if name.contains('/') {
-        let path = at_home(name.into()).map_err(|why| Diagnostic::of_file(name, why.to_string(), ""))?;
+        let path = at_home(name.into()).map_err(|error| Diagnostic::of_file(name, error.to_string(), ""))?;
         return resolve(&Source::read(&path)?);
     }
     let unknown =

@@ -152,11 +152,11 @@ mod tests {
 
     #[test]
     fn other_names_are_refused() {
-        let why = |word: &str, with_blueprint| {
+        let reason = |word: &str, with_blueprint| {
             copy_to_edit(Path::new(word), with_blueprint).unwrap_err().to_string()
         };
-        assert!(why("failover", false).contains("this is a folder"));
-        assert!(why("nightly", true).contains("this file is a suite"));
-        assert!(why("leader-kil", false).contains("did you mean `leader-kill`?"));
+        assert!(reason("failover", false).contains("this is a folder"));
+        assert!(reason("nightly", true).contains("this file is a suite"));
+        assert!(reason("leader-kil", false).contains("did you mean `leader-kill`?"));
     }
 }

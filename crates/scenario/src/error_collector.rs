@@ -33,10 +33,10 @@ impl<'a> ErrorCollector<'a> {
     pub fn reject<T, V>(
         &mut self,
         at: &Spanned<T>,
-        why: impl Into<String>,
+        reason: impl Into<String>,
         help: impl Into<String>,
     ) -> Option<V> {
-        self.error(at, why, help);
+        self.error(at, reason, help);
         None
     }
 
@@ -96,10 +96,10 @@ impl<'a> ErrorCollector<'a> {
     }
 
     /// A duration above zero.
-    pub fn positive_span(&mut self, text: &Text, why: &str) -> Option<Span> {
+    pub fn positive_span(&mut self, text: &Text, reason: &str) -> Option<Span> {
         let span = self.quantity::<Span>(text)?;
         if span.0.is_zero() {
-            return self.reject(text, "0s is too short here", why);
+            return self.reject(text, "0s is too short here", reason);
         }
         Some(span)
     }

@@ -172,10 +172,12 @@ pub fn read_yaml_with<T>(
     read: impl Fn(&str) -> Result<T, (u64, String)>,
 ) -> Result<T, FileErrors> {
     // This may be a pipe.
-    let bytes = read_bytes(path).map_err(|why| Diagnostic::of_file(shown(path), why.to_string(), ""))?;
+    let bytes =
+        read_bytes(path).map_err(|reason| Diagnostic::of_file(shown(path), reason.to_string(), ""))?;
     name_in_errors(&Source::from_bytes(path, bytes)?, |source| {
-        let error =
-            |(line, why): (u64, String)| source.diagnostic(line as usize, 1, 1, why, String::new()).into();
+        let error = |(line, reason): (u64, String)| {
+            source.diagnostic(line as usize, 1, 1, reason, String::new()).into()
+        };
         read(&source.text).map_err(error)
     })
 }

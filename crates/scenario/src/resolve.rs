@@ -247,8 +247,8 @@ fn check(
     server_config::tune(&mut scenario, config?);
     scenario.deployment.hosts = server_config::hosts(checker, raw, scenario.blueprint.nodes)?;
     let is_built_in = crate::builtin::shipped_files().any(|(_, text)| *text == *checker.source.text);
-    if let Some(Err(why)) = cluster.map(|cluster| fit_scenario(cluster, &mut scenario, is_built_in)) {
-        checker.error(&raw.name, why.to_string(), "");
+    if let Some(Err(error)) = cluster.map(|cluster| fit_scenario(cluster, &mut scenario, is_built_in)) {
+        checker.error(&raw.name, error.to_string(), "");
     }
     crate::validate::maintenance::complete(checker, raw, &mut scenario);
     crate::validate::application::fits(checker, raw, &scenario);

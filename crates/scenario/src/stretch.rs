@@ -58,13 +58,13 @@ fn check(scenario: &Scenario, length: Span) -> Result<()> {
     }
     let Some(random) = &scenario.random else { return Ok(()) };
     if random.faults.iter().any(|(kind, _)| *kind == FaultKind::FillData) {
-        let why = "its small disk would fill by itself in a long run";
-        bail!("--for does not work with `fill-data`: {why}; remove it from `random.faults`");
+        let reason = "its small disk would fill by itself in a long run";
+        bail!("--for does not work with `fill-data`: {reason}; remove it from `random.faults`");
     }
     if random.faults.iter().any(|(kind, _)| *kind == FaultKind::PowerLoss) {
-        let why = "a long run counts audit entries before they are on the disk";
+        let reason = "a long run counts audit entries before they are on the disk";
         bail!(
-            "--for does not work with `power-loss`: {why}; use --repeat, or remove it from `random.faults`"
+            "--for does not work with `power-loss`: {reason}; use --repeat, or remove it from `random.faults`"
         );
     }
     let mean_s = (random.every.from.0 + random.every.to.0).as_secs_f64() / 2.0;
@@ -117,7 +117,7 @@ mod tests {
 
     #[test]
     fn what_cannot_be_stretched_is_refused_and_stays_unchanged() {
-        for (name, length, why) in [
+        for (name, length, reason) in [
             ("failover/leader-kill.yaml", hours(1), "use --repeat"),
             ("changes/policy-changed.yaml", hours(1), "`timeline`"),
             ("steady/ramp.yaml", hours(1), "a ramp"),
@@ -127,7 +127,7 @@ mod tests {
         ] {
             let mut scenario = shipped(name);
             let refusal = stretch(&mut scenario, length).unwrap_err().to_string();
-            assert!(refusal.contains(why), "{refusal}");
+            assert!(refusal.contains(reason), "{refusal}");
             assert_eq!(scenario, shipped(name));
         }
     }

@@ -53,8 +53,8 @@ pub fn run(arguments: impl IntoIterator<Item = OsString>) -> ExitCode {
     };
     match ended {
         Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            eprintln!("config-service: {why}");
+        Err(reason) => {
+            eprintln!("config-service: {reason}");
             ExitCode::FAILURE
         }
     }

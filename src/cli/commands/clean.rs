@@ -14,8 +14,8 @@ use vaultquake_scenario::load_attach_file;
 pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
     let runtime = match runtime() {
         Ok(runtime) => runtime,
-        Err(why) => {
-            errln!("vaultquake: {why}");
+        Err(reason) => {
+            errln!("vaultquake: {reason}");
             return Exit::Trouble;
         }
     };

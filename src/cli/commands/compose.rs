@@ -78,7 +78,7 @@ fn warn_of_ports_in_use(ports: &[u16], out: &Path) {
 fn bootstrap(blueprint: &Blueprint, out: &Path) -> Exit {
     let runtime = match runtime() {
         Ok(runtime) => runtime,
-        Err(why) => return report(Err(ComposeError::Failed(why.to_string()))),
+        Err(error) => return report(Err(ComposeError::Failed(error.to_string()))),
     };
     let lines = Console::new().part(None);
     let done = runtime.block_on(compose::bootstrap(blueprint, out, &lines));

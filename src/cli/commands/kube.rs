@@ -41,7 +41,7 @@ pub fn run(_: &vaultquake_driver::options::RunOptions) -> Exit {
 
 #[cfg(not(feature = "kubernetes"))]
 fn missing() -> vaultquake_driver::error::CommandError {
-    let why = "this program was built without Kubernetes; build it in a checkout with \
+    let reason = "this program was built without Kubernetes; build it in a checkout with \
                `cargo install --path . --features kubernetes`";
-    vaultquake_driver::error::usage(why)
+    vaultquake_driver::error::usage(reason)
 }

@@ -14,11 +14,11 @@ pub fn print_verdict(run: &Path, judge: Judge) -> Exit {
     match judge(&folder) {
         Ok(judged) => {
             print_run(&judged.result);
-            if let Some(why) = &judged.harness_failed {
-                errln!("vaultquake: Vaultquake itself failed in this run: {why}");
+            if let Some(reason) = &judged.harness_failed {
+                errln!("vaultquake: Vaultquake itself failed in this run: {reason}");
             }
-            if let Some(why) = &judged.unsaved {
-                errln!("vaultquake: this verdict was not saved: {why}");
+            if let Some(reason) = &judged.unsaved {
+                errln!("vaultquake: this verdict was not saved: {reason}");
             }
             judged.exit()
         }

@@ -30,8 +30,8 @@ pub fn run(args: RunOptions) -> Exit {
     if let Err(error) = vaultquake_driver::twin_of_run::check_options(&options) {
         return error.report();
     }
-    if let Some(why) = vaultquake_driver::storage::conflicting_option(&options) {
-        errln!("vaultquake: {why}");
+    if let Some(reason) = vaultquake_driver::storage::conflicting_option(&options) {
+        errln!("vaultquake: {reason}");
         return Exit::Usage;
     }
     match options.backend {

@@ -24,7 +24,7 @@ pub fn up(args: &UpArgs) -> Exit {
             Ok(runtime) => runtime
                 .block_on(up::own(&folder, &terminal))
                 .map_or_else(|error| report(&error), |()| Exit::Pass),
-            Err(why) => report(&UpError::Failed(why.to_string())),
+            Err(reason) => report(&UpError::Failed(reason.to_string())),
         };
     }
     let request = match request(args, &terminal) {

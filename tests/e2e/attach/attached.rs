@@ -42,11 +42,13 @@ pub fn idle_hook(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let folder = testbed.run_folder();
     // A follower shows it before the load.
-    let why = match run(&file, scenario(FaultKind::Kill, 1), folder.clone()) {
+    let reason = match run(&file, scenario(FaultKind::Kill, 1), folder.clone()) {
         Ok(_) => return Err("the run went on".into()),
         Err(error) => error.to_string(),
     };
-    check(why.contains("hook `kill` exited 0 but") && why.contains("still answers"), || why.clone())?;
+    check(reason.contains("hook `kill` exited 0 but") && reason.contains("still answers"), || {
+        reason.clone()
+    })?;
     let requested = |event: &Event| matches!(event, Event::FaultRequested { .. });
     check(!events(&folder).iter().any(requested), || "a fault was started".into())?;
     let after = testbed.snapshot()?;

@@ -73,14 +73,14 @@ fn interrupt(child: &Child) -> Result<(), Failed> {
 pub fn invalid_arguments(testbed: &Testbed) -> Result<(), Failed> {
     let program = env!("CARGO_BIN_EXE_vaultquake");
     let addr = testbed.file.nodes[0].api_addr.as_str();
-    for (words, why) in [
+    for (words, reason) in [
         (vec!["no-such-engine"], "--list"),
         (vec!["--addr", addr], "--token-file"),
         (vec!["--addr", "localhost", "--token-file", "/nowhere/token"], "https://"),
         (vec!["--server", "opnbao@2.7.2"], "openbao@2.7.2"),
     ] {
         let output = Command::new(program).arg("conform").args(&words).output()?;
-        let right = output.status.code() == Some(64) && text(&output).contains(why);
+        let right = output.status.code() == Some(64) && text(&output).contains(reason);
         check(right, || format!("{words:?}: {} {}", output.status, text(&output)))?;
     }
     let mut command = Command::new(program);

@@ -18,8 +18,8 @@ fn nothing_destructive(testbed: &Testbed, file: &AttachFile, word: &str) -> Resu
     runtime().block_on(async {
         let cluster = AttachCluster::attach(file, &folder.private(), folder.root(), None).await?;
         for ability in ABILITIES {
-            let why = cluster.lacks(ability).ok_or(format!("{ability:?} is granted"))?;
-            check(why.contains(word), || format!("{ability:?}: {why}"))?;
+            let reason = cluster.lacks(ability).ok_or(format!("{ability:?} is granted"))?;
+            check(reason.contains(word), || format!("{ability:?}: {reason}"))?;
         }
         for signal in [Signal::Kill, Signal::Stop, Signal::Pause] {
             let error = cluster.signal(&node, signal).await.expect_err("refused").to_string();
@@ -30,7 +30,7 @@ fn nothing_destructive(testbed: &Testbed, file: &AttachFile, word: &str) -> Resu
     })?;
     check(!folder.private().join("hooks").exists(), || "a hook was run".into())?;
     match runtime().block_on(clean_cluster(file)) {
-        Err(CleanError::Refused(why)) => check(why.contains(word), || why.clone()),
+        Err(CleanError::Refused(reason)) => check(reason.contains(word), || reason.clone()),
         other => Err(format!("the cluster was cleaned: {other:?}").into()),
     }
 }
@@ -66,7 +66,7 @@ pub fn with_another_id(testbed: &Testbed) -> Result<(), Failed> {
         let mut harmless = scenario(FaultKind::Kill, 1);
         harmless.timeline.clear();
         match run(&file, harmless, testbed.run_folder()) {
-            Err(RunError::SetUp(why)) if why.contains(&wrong) && why.contains(&right) => {}
+            Err(RunError::SetUp(reason)) if reason.contains(&wrong) && reason.contains(&right) => {}
             other => return Err(format!("not refused as it should be: {:?}", other.err()).into()),
         }
     }

@@ -35,14 +35,14 @@ fn answers(command: &mut Command) -> Result<()> {
 }
 
 pub fn docker_compose() -> Result<(), Unmet> {
-    answers(Command::new("docker-compose").arg("version")).map_err(|why| {
-        Unmet::Missing(format!("no docker-compose ({why}); Debian: `apt-get install docker-compose`"))
+    answers(Command::new("docker-compose").arg("version")).map_err(|error| {
+        Unmet::Missing(format!("no docker-compose ({error}); Debian: `apt-get install docker-compose`"))
     })
 }
 
 pub fn engine() -> Result<(), Unmet> {
-    answers(Command::new("docker").args(["version", "--format", "{{.Server.Version}}"])).map_err(|why| {
-        Unmet::Missing(format!("no Docker Engine answers ({why}); Debian: `apt-get install docker.io`"))
+    answers(Command::new("docker").args(["version", "--format", "{{.Server.Version}}"])).map_err(|error| {
+        Unmet::Missing(format!("no Docker Engine answers ({error}); Debian: `apt-get install docker.io`"))
     })
 }
 
@@ -106,8 +106,8 @@ pub fn started_attached_to_and_disturbed(binary: &Path) -> Result<(), Failed> {
         check(mode == 0o600, || format!("{secret} has mode {mode:o}"))?;
     }
     let again = vaultquake(&bootstrap)?;
-    let why = String::from_utf8_lossy(&again.stderr).into_owned();
-    check(again.status.code() == Some(3) && why.contains("already initialised"), || why.clone())?;
+    let reason = String::from_utf8_lossy(&again.stderr).into_owned();
+    check(again.status.code() == Some(3) && reason.contains("already initialised"), || reason.clone())?;
 
     let scenario = folder.path().join("attached.yaml");
     fs::write(&scenario, SCENARIO)?;

@@ -159,7 +159,7 @@ pub fn prove(testbed: Testbed) -> Result<(), Failed> {
     let has_nothing = |case: &str| case.starts_with("config-service/document/");
     let error = proofs.iter().flat_map(|proof| {
         let skipped = proof.skipped.iter().filter(|_| !has_nothing(proof.case)).cloned();
-        proof.missed.iter().cloned().chain(skipped).map(|why| format!("{}: {why}", proof.case))
+        proof.missed.iter().cloned().chain(skipped).map(|reason| format!("{}: {reason}", proof.case))
     });
     let error: Vec<_> = error.collect();
     if error.is_empty() { Ok(()) } else { Err(error.join("\n").into()) }
@@ -199,9 +199,9 @@ fn in_front_of_a_cluster<T>(
         .await?;
         let subject = match subject.with_service(service).await {
             Ok(subject) => Arc::new(subject),
-            Err((subject, why)) => {
+            Err((subject, reason)) => {
                 subject.tear_down().await?;
-                return Err(why.into());
+                return Err(reason.into());
             }
         };
         let answered = ask(&subject).await;

@@ -11,7 +11,7 @@ use vaultquake_model::ResourceFault;
 use vaultquake_test_support::Unmet;
 
 pub fn supported() -> Result<(), Unmet> {
-    clock_unsupported().map_or_else(super::strain::root, |why| Err(Unmet::Missing(why)))
+    clock_unsupported().map_or_else(super::strain::root, |reason| Err(Unmet::Missing(reason)))
 }
 
 pub fn stays_wrong_across_a_restart(binary: &ServerBinary) {

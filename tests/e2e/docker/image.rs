@@ -63,8 +63,8 @@ const VAULT: &[u8] = b"\x7fELF\x02\x01\x01\0\0\0\0\0\0\0\0\0\x02\0\x3e\0\x01\0\0
     Vault v1.21.1 (0)\n";
 
 pub fn x86_64() -> Result<(), Unmet> {
-    let why = "its program is made for x86-64";
-    if cfg!(target_arch = "x86_64") { Ok(()) } else { Err(Unmet::Missing(why.to_owned())) }
+    let reason = "its program is made for x86-64";
+    if cfg!(target_arch = "x86_64") { Ok(()) } else { Err(Unmet::Missing(reason.to_owned())) }
 }
 
 /// Like the program in Vault's own images since 2.0.1. The kernel refuses to execute it in a container that

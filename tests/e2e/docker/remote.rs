@@ -83,11 +83,11 @@ pub fn needs_only_the_api(_: &ServerBinary) {
 }
 
 fn doctor_and_run_refuse_the_same(engine: &RemoteEngine) {
-    let why = "a runner container lacks the privileges";
+    let reason = "a runner container lacks the privileges";
     let full = fast("{ at: 0s, fill-data: leader, heal_after: 5s }");
-    engine.run(&place("refused"), &full, "").end(RUN_WITHIN).expect_stderr(&["unsupported", why]);
+    engine.run(&place("refused"), &full, "").end(RUN_WITHIN).expect_stderr(&["unsupported", reason]);
     let doctor = output(&mut engine.aim(vaultquake(), "doctor"));
-    assert!(doctor.contains(why) && doctor.contains("reached over TCP"), "{doctor}");
+    assert!(doctor.contains(reason) && doctor.contains("reached over TCP"), "{doctor}");
 }
 
 fn images_run_as_they_are(engine: &RemoteEngine) {

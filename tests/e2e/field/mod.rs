@@ -18,7 +18,7 @@ pub fn run_all(group: &mut Group) {
     let vault = || program("VAULTQUAKE_VAULT");
     let with_postgres = move || Ok((vault()?, default_postgres().map(|_| Storage::Postgresql)?));
     let with_consul = move || {
-        Ok((vault()?, find_consul().map(|_| Storage::Consul).map_err(|why| Unmet::Missing(why.into()))?))
+        Ok((vault()?, find_consul().map(|_| Storage::Consul).map_err(|error| Unmet::Missing(error.into()))?))
     };
     let weekly = [
         "a_leader_kill_passes_on_consul",

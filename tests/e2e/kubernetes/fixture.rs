@@ -217,5 +217,5 @@ fn output(command: &mut Command) -> Result<String> {
 }
 
 fn succeed(command: &mut Command) -> String {
-    output(command).unwrap_or_else(|why| panic!("{why}"))
+    output(command).unwrap_or_else(|reason| panic!("{reason}"))
 }

@@ -56,7 +56,7 @@ pub fn refused_images(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let present = testbed.shell(IMAGE);
-    for (image, why) in [
+    for (image, reason) in [
         (None, "ErrImagePull"),
         (Some("localhost/openbao:9.9.9+ent"), "cannot contain `+`"),
         (Some("localhost/pause:1"), "executable file not found"),
@@ -64,7 +64,7 @@ pub fn refused_images(testbed: &mut Testbed) {
     ] {
         let mut options = vec!["--to", "openbao@9.9.9"];
         options.extend(image.into_iter().flat_map(|image| ["--to-image", image]));
-        expect_refusal(testbed, "{ at: 0s, upgrade: each }", &options, &["is not changed", why]);
+        expect_refusal(testbed, "{ at: 0s, upgrade: each }", &options, &["is not changed", reason]);
     }
     testbed.wait_until_as(&before);
 }

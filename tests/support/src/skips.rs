@@ -12,8 +12,8 @@ pub enum Unmet {
 
 impl From<ServerError> for Unmet {
     fn from(error: ServerError) -> Self {
-        let why = error.to_string();
-        if error.is_missing() { Unmet::Missing(why) } else { Unmet::Broken(why) }
+        let reason = error.to_string();
+        if error.is_missing() { Unmet::Missing(reason) } else { Unmet::Broken(reason) }
     }
 }
 
@@ -25,10 +25,10 @@ pub fn trial<T>(
 ) -> Trial {
     Trial::ignorable_test(name, move || match prepare() {
         Ok(prepared) => test(prepared).map(|()| Completion::Completed),
-        Err(Unmet::Missing(why)) if std::env::var("VAULTQUAKE_DENY_SKIPS").as_deref() == Ok("1") => {
-            Err(Failed::from(format!("skipped, and skips are denied: {why}")))
+        Err(Unmet::Missing(reason)) if std::env::var("VAULTQUAKE_DENY_SKIPS").as_deref() == Ok("1") => {
+            Err(Failed::from(format!("skipped, and skips are denied: {reason}")))
         }
-        Err(Unmet::Missing(why)) => Ok(Completion::ignored_with(why)),
-        Err(Unmet::Broken(why)) => Err(Failed::from(why)),
+        Err(Unmet::Missing(reason)) => Ok(Completion::ignored_with(reason)),
+        Err(Unmet::Broken(reason)) => Err(Failed::from(reason)),
     })
 }

@@ -111,12 +111,12 @@ mod tests {
 
     #[test]
     fn what_the_files_write_otherwise_is_not_created_in_silence() {
-        for (old, new, why) in [
+        for (old, new, reason) in [
             ("key=", "token=", "field `key`"),
             ("shop/db", "shop/dbs", "write kv/shop/dbs"),
             ("=shop", "=app", "`app`"),
         ] {
-            assert!(plan(&SETUP.replace(old, new)).gaps.concat().contains(why), "{why}");
+            assert!(plan(&SETUP.replace(old, new)).gaps.concat().contains(reason), "{reason}");
         }
     }
 }

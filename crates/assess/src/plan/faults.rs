@@ -127,7 +127,7 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
     let lacks_hosts = setting.equipment.lacks_namespaces.as_ref();
     let no_small_disk = lacks_hosts
         .filter(|_| !setting.equipment.is_root)
-        .map(|why| format!("it needs root or hosts of its own, and {why}; {OR_LEAVE_OUT}"));
+        .map(|reason| format!("it needs root or hosts of its own, and {reason}; {OR_LEAVE_OUT}"));
 
     Choice::Run(match event {
         Event::NodeSealed | Event::Partition | Event::FollowerLost | Event::SlowLink | Event::LeaderSlow
@@ -196,14 +196,14 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
             Fault { load: Some((Workload::Kv2Write, 20.0)), ..held(step(Kill, Target::Storage), 20) }
         }
         Event::PowerLoss => match &setting.equipment.lacks_loop_disks {
-            Some(why) if lacks_hosts.is_some() || !is_raft => {
-                return Impossible(format!("{why}; {OR_LEAVE_OUT}"));
+            Some(reason) if lacks_hosts.is_some() || !is_raft => {
+                return Impossible(format!("{reason}; {OR_LEAVE_OUT}"));
             }
             _ => held(step(PowerLoss, if is_raft { Target::All } else { Target::Storage }), 0),
         },
         Event::DiskFull if !keeps_data => return NotNeeded("the nodes keep no data"),
         Event::DiskFull => match no_small_disk {
-            Some(why) => return Impossible(why),
+            Some(reason) => return Impossible(reason),
             None => held(step(FillData, Target::Leader), failover_s),
         },
         Event::SlowLink => held(slow_link(is_raft), 0),
@@ -228,8 +228,8 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
                     ..held(step(Pause, Target::Collector), 30)
                 },
                 _ if share_a_folder(devices) => {
-                    if let Some(why) = no_small_disk {
-                        return Impossible(why);
+                    if let Some(reason) = no_small_disk {
+                        return Impossible(reason);
                     }
                     held(step(FillAudit, Target::Leader), failover_s.min(30))
                 }

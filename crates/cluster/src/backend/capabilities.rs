@@ -22,7 +22,7 @@ impl Capability {
     /// The reason why the ability is missing, in the form of [`super::Cluster::lacks`].
     pub fn lacks(self) -> Option<String> {
         match self {
-            Capability::No(why) => Some(why.to_owned()),
+            Capability::No(reason) => Some(reason.to_owned()),
             Capability::AsRoot if !rustix::process::geteuid().is_root() => Some("it needs root".to_owned()),
             Capability::Yes | Capability::With(_) | Capability::AsRoot => None,
         }

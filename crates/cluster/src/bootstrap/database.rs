@@ -86,9 +86,9 @@ pub async fn set_up_static_role(
     let Some((path, engine)) = blueprint.database() else { return Ok(()) };
     let created =
         async { database.session().await?.execute(&format!("CREATE ROLE \"{STATIC_ROLE}\" LOGIN")).await };
-    created
-        .await
-        .map_err(|why| BootstrapError::Unexpected(format!("cannot create a user in the database: {why}")))?;
+    created.await.map_err(|error| {
+        BootstrapError::Unexpected(format!("cannot create a user in the database: {error}"))
+    })?;
     let connection = &engine.connection;
     operator.post(&format!("{prefix}{path}/config/{connection}"), json!({ "allowed_roles": "*" })).await?;
     let role = json!({ "db_name": connection, "username": STATIC_ROLE, "rotation_period": seconds(STATIC_ROTATION) });

@@ -60,7 +60,7 @@ impl NodeHealth {
         for ((id, _), seen) in self.nodes.iter().zip(&seen) {
             match seen {
                 Seen::RateLimited => return None,
-                Seen::Unhealthy(why) => problems.push(format!("{id} {why}")),
+                Seen::Unhealthy(reason) => problems.push(format!("{id} {reason}")),
                 Seen::Serves { is_active, cluster_id, listed } => {
                     serving.push((id, cluster_id));
                     active.extend(is_active.then_some((cluster_id, *listed)));

@@ -40,9 +40,9 @@ pub async fn unseal(client: &Client, access: &Credentials, within: Duration) -> 
             }
         })
         .await?;
-        if let Some(why) = refused {
+        if let Some(reason) = refused {
             return Err(BootstrapError::WrongKeys(format!(
-                "the node does not accept these unseal keys: {why}"
+                "the node does not accept these unseal keys: {reason}"
             )));
         }
     }

@@ -52,7 +52,8 @@ impl Address {
         if let Some(name) =
             variable("DOCKER_CONTEXT").or_else(current).filter(|name| !["", "default"].contains(&&**name))
         {
-            return Self::of_context(&config, &name).explain(|why| format!("the context `{name}`: {why}"));
+            return Self::of_context(&config, &name)
+                .explain(|error| format!("the context `{name}`: {error}"));
         }
         let of_podman =
             variable("XDG_RUNTIME_DIR").map(|folder| Path::new(&folder).join("podman/podman.sock"));

@@ -24,7 +24,7 @@ impl Engine {
         let went = Arc::new(OnceLock::new());
         let heard = went.clone();
         let task = tokio::spawn(async move {
-            let why = loop {
+            let reason = loop {
                 match events.next().await {
                     Some(Ok(_)) => {}
                     Some(Err(error)) => break format!(" ({error})"),
@@ -32,7 +32,7 @@ impl Engine {
                 }
             };
             let _ = heard.set(format!(
-                "the container engine closed the connection{why}: it was stopped or restarted, and not by \
+                "the container engine closed the connection{reason}: it was stopped or restarted, and not by \
                  this scenario"
             ));
         });

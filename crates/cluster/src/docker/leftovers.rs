@@ -110,7 +110,7 @@ impl Engine {
     pub async fn remove_container(&self, name: &str) -> Result<(), DockerError> {
         let removed = self.remove("container", name, GONE_WITHIN).await;
         let doing = format!("remove {name}");
-        removed.map_err(|why| DockerError::Failed { doing, why: why.into(), status: None })
+        removed.map_err(|error| DockerError::Failed { doing, why: error.into(), status: None })
     }
 
     /// `id` may also be a name. Returns once the object no longer exists.

@@ -69,8 +69,8 @@ mod tests {
                 security_options: Some(vec![option.into()]),
                 ..SystemInfo::default()
             };
-            let why = why_apart(&Address::Socket(folder.path().join("s")), &info).await.unwrap();
-            assert_eq!(why.is_some(), is_apart, "{name} {option}");
+            let reason = why_apart(&Address::Socket(folder.path().join("s")), &info).await.unwrap();
+            assert_eq!(reason.is_some(), is_apart, "{name} {option}");
         }
     }
 }

@@ -27,8 +27,8 @@ pub fn main() -> ExitCode {
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     match runtime.context("no runtime").and_then(|runtime| runtime.block_on(run())) {
         Ok(()) => ExitCode::SUCCESS,
-        Err(why) => {
-            let _ = write_response(0, Response::Failed(why.into()));
+        Err(error) => {
+            let _ = write_response(0, Response::Failed(error.into()));
             ExitCode::FAILURE
         }
     }
@@ -54,7 +54,7 @@ async fn serve() -> Result<()> {
     let probes = Probes::start().context("no socket for probes")?;
     let (holds, queue) = match start_holding().await {
         Ok((queue, means)) => (Ok(means), Ok(queue)),
-        Err(why) => (Err(why.to_string()), Err(why)),
+        Err(reason) => (Err(reason.to_string()), Err(reason)),
     };
     let agent = Agent { queue, probes };
     write_response(0, Response::Ready { probe_port: agent.probes.port, holds })?;
@@ -110,7 +110,7 @@ impl Agent {
         // judged again by the new one.
         match &self.queue {
             Ok(queue) => queue.set(part)?,
-            Err(why) if nft_rules::needs_hold(part) => bail!("{why}"),
+            Err(error) if nft_rules::needs_hold(part) => bail!("{error}"),
             Err(_) => {}
         }
         nft_command::apply(&nft_rules::set(part, self.queue.is_ok())).await?;

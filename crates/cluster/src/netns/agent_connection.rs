@@ -126,7 +126,9 @@ impl Open {
                         AgentError::Lost(format!("the link agent sent an invalid answer: {error}"))
                     })?;
                 match answer {
-                    Response::Failed(why) if of == number || of == 0 => return Err(AgentError::Refused(why)),
+                    Response::Failed(reason) if of == number || of == 0 => {
+                        return Err(AgentError::Refused(reason));
+                    }
                     answer if of == number => return Ok(answer),
                     _ => {}
                 }

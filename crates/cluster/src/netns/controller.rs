@@ -230,7 +230,7 @@ impl Controller {
 }
 
 fn wrong(node: &NodeId) -> impl Fn(Error) -> NetnsError {
-    move |why| NetnsError { node: node.clone(), why: why.into() }
+    move |reason| NetnsError { node: node.clone(), why: reason.into() }
 }
 
 fn seen(packets: &[(u64, u64)]) -> Seen {

@@ -68,8 +68,8 @@ impl Queue {
 
     /// Makes the network match `part`, also for packets that already wait.
     pub fn set(&self, part: &Part) -> Result<()> {
-        if let Some(why) = lock(&self.shared.broken).clone() {
-            return Err(why.into());
+        if let Some(reason) = lock(&self.shared.broken).clone() {
+            return Err(reason.into());
         }
         *lock(&self.shared.next) = Some(part.clone());
         rustix::io::write(&*self.wake, &1u64.to_ne_bytes())?;

@@ -47,8 +47,8 @@ impl Dialers {
         match failure {
             None => Ok(Party::Clients),
             Some(error) => {
-                let why = format!("cannot tell which node connected to {own}: {error}");
-                *network.failure.lock().unwrap() = Some(why);
+                let reason = format!("cannot tell which node connected to {own}: {error}");
+                *network.failure.lock().unwrap() = Some(reason);
                 Err(())
             }
         }

@@ -54,8 +54,8 @@ mod tests {
     #[test]
     fn only_the_loopback_alone_is_no_way_out() {
         assert_eq!(judged("    lo:       0       0    0\n"), Ok(vec!["lo".to_owned()]));
-        let why = judged("    lo: 0 0\n  eth0:12345 7\n").unwrap_err();
-        assert!(why.contains("other network interfaces than lo: eth0;"), "{why}");
+        let reason = judged("    lo: 0 0\n  eth0:12345 7\n").unwrap_err();
+        assert!(reason.contains("other network interfaces than lo: eth0;"), "{reason}");
         assert!(judged("tunl0: 0 0\n    lo: 0 0\n").unwrap_err().contains("tunl0"));
         assert!(judged("").unwrap_err().contains("lo is missing"));
     }

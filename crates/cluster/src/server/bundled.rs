@@ -23,11 +23,11 @@ pub(super) fn verified(
     progress: &mut dyn FnMut(&str),
 ) -> Option<PathBuf> {
     let path = find(product, version)?;
-    let why = match sha256_of(&path) {
+    let reason = match sha256_of(&path) {
         Ok(got) if got == pin => return Some(path),
         Ok(got) => format!("SHA-256 expected {pin}, got {got}"),
         Err(error) => error.to_string(),
     };
-    progress(&format!("{} is damaged ({why}): not executed; unpack the release again", path.display()));
+    progress(&format!("{} is damaged ({reason}): not executed; unpack the release again", path.display()));
     None
 }

@@ -22,8 +22,8 @@ use tokio::task::{JoinHandle, JoinSet};
 #[error("the collector: {0}")]
 pub struct CollectorError(String);
 
-fn failed(why: impl std::fmt::Display) -> CollectorError {
-    CollectorError(why.to_string())
+fn failed(reason: impl std::fmt::Display) -> CollectorError {
+    CollectorError(reason.to_string())
 }
 
 type Done<T> = Result<T, CollectorError>;
@@ -464,8 +464,8 @@ mod tests {
     async fn hanging_fails_if_no_server_is_blocked() {
         let collector = collector();
         let _silent = dial(&collector).await;
-        let why = collector.hang(Duration::from_millis(100)).await.unwrap_err().to_string();
-        assert!(why.contains("no buffer was full") && why.contains("0 bytes"), "{why}");
+        let reason = collector.hang(Duration::from_millis(100)).await.unwrap_err().to_string();
+        assert!(reason.contains("no buffer was full") && reason.contains("0 bytes"), "{reason}");
         // A few unread bytes are not a full buffer, however long they wait.
         let mut stream = dial(&collector).await;
         stream.write_all(entry(1).as_bytes()).await.unwrap();

@@ -52,8 +52,8 @@ pub fn find_kms(options: &ProvisionOptions) -> Option<PathBuf> {
     find_in_path(PROGRAM, &options.search_path).or_else(|| kept.is_file().then_some(kept))
 }
 
-fn failed(why: impl std::fmt::Display) -> KmsError {
-    KmsError::Failed(why.to_string())
+fn failed(reason: impl std::fmt::Display) -> KmsError {
+    KmsError::Failed(reason.to_string())
 }
 
 impl AwsKms {

@@ -50,7 +50,7 @@ pub enum PrometheusError {
 }
 
 fn failed<E: Display>(doing: &str) -> impl Fn(E) -> PrometheusError {
-    move |why| PrometheusError::Failed(format!("{doing}: {why}"))
+    move |reason| PrometheusError::Failed(format!("{doing}: {reason}"))
 }
 
 /// Finds the program on this machine. Downloads nothing.
@@ -204,12 +204,12 @@ impl Prometheus {
         let mut prometheus = Self::spawn(program, private, scraping, watched.rules, extras)?;
         let targets = prometheus.first_scrapes(true).await?;
         let nodes = watched.nodes.len();
-        let why = match targets.iter().find(|target| !target.is_up) {
+        let reason = match targets.iter().find(|target| !target.is_up) {
             Some(Target { instance, error, .. }) => format!("{instance}: {error}"),
             None if targets.len() == nodes => return Ok(prometheus),
             None => format!("only {} of {nodes} nodes are known", targets.len()),
         };
-        Err(failed("scrape every node")(why))
+        Err(failed("scrape every node")(reason))
     }
 
     /// Does not wait for anything.

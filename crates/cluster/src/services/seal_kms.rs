@@ -313,7 +313,7 @@ impl SealKms {
         };
         match tokio::time::timeout(within, using).await {
             Err(_) => Err(Used::Silent),
-            Ok(Err(why)) => Err(Used::Failed(why.into())),
+            Ok(Err(reason)) => Err(Used::Failed(reason.into())),
             Ok(Ok(status)) if (200..300).contains(&status) => Ok(began.elapsed()),
             Ok(Ok(status)) => Err(Used::Refused(status)),
         }

@@ -198,7 +198,7 @@ impl Cluster {
             Ok(json!({ "authenticated": true, "audiences": for_whom, "user": user }))
         });
         let status =
-            reviewed.unwrap_or_else(|why| json!({ "authenticated": false, "error": why.to_string() }));
+            reviewed.unwrap_or_else(|reason| json!({ "authenticated": false, "error": reason.to_string() }));
         let review =
             json!({ "kind": "TokenReview", "apiVersion": "authentication.k8s.io/v1", "status": status });
         answer(StatusCode::CREATED, &review)

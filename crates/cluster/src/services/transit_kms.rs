@@ -217,8 +217,8 @@ impl TransitServer {
 #[error("the KMS: {0}")]
 pub struct SealKmsError(String);
 
-pub(super) fn failed(why: impl std::fmt::Display) -> SealKmsError {
-    SealKmsError(why.to_string())
+pub(super) fn failed(reason: impl std::fmt::Display) -> SealKmsError {
+    SealKmsError(reason.to_string())
 }
 
 pub(super) type Done<T> = Result<T, SealKmsError>;

@@ -272,8 +272,9 @@ mod tests {
                 let values: Vec<_> = (0..9).map(|at| (at, started)).collect();
                 serde_json::from_value(json!({ "metric": labels(target), "values": values })).unwrap()
             });
-            let result =
-                scope.exclude_rival(&leaders).map_or_else(|why| why.to_string(), |_| scope.of_targets("up"));
+            let result = scope
+                .exclude_rival(&leaders)
+                .map_or_else(|reason| reason.to_string(), |_| scope.of_targets("up"));
             assert!(result.ends_with(expected), "{result}");
         }
     }

@@ -7,9 +7,9 @@ pub fn devices(config: &Config, checked: &mut Checked) {
     let devices: Vec<_> = config.all("audit").collect();
     let allows_api = config.get("unsafe_allow_api_audit_creation").is_some_and(|it| it.flag() != Some(false));
     if devices.is_empty() || allows_api {
-        let why = "whether a single audit device can block all requests: devices enabled through the API \
+        let reason = "whether a single audit device can block all requests: devices enabled through the API \
                    are in no file";
-        checked.unknown.push(why.to_owned());
+        checked.unknown.push(reason.to_owned());
     }
     let mut paths = Vec::new();
     for device in &devices {

@@ -88,7 +88,7 @@ pub fn found_in(response: &Result<(u16, Value), String>, canary: &str) -> Found 
         }
         Ok((404, _)) => Found::Nothing,
         Ok((status, _)) => Found::Failed(format!("status {status}")),
-        Err(why) => Found::Failed(why.clone()),
+        Err(error) => Found::Failed(error.clone()),
     }
 }
 

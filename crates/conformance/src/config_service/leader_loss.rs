@@ -125,7 +125,7 @@ impl Clients {
                 // The service reports that it does not know the outcome.
                 Ok((504, _)) => (Fate::Unknown, String::new()),
                 Ok((status, body)) => (Fate::Unknown, format!("status {status}: {body}")),
-                Err(why) => (Fate::Unknown, why),
+                Err(reason) => (Fate::Unknown, reason),
             };
             let became = KeyState::Number(number);
             writes.push(Write { began, ended: Instant::now(), became, is_encrypted, fate, error });

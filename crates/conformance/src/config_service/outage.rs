@@ -163,7 +163,7 @@ impl Requester<'_> {
         };
         let response = self.service.ask(method, &path, body.as_ref()).await;
         // Status 0 means that there was no response.
-        let (status, body) = response.unwrap_or_else(|why| (0, Value::String(why)));
+        let (status, body) = response.unwrap_or_else(|reason| (0, Value::String(reason)));
         self.keep(name, status, body)
     }
 

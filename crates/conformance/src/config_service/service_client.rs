@@ -59,8 +59,11 @@ impl Service {
 
     /// `path` is below `/api/v1/config`.
     pub async fn ask(&self, method: Method, path: &str, body: Option<&Value>) -> Checked<Response> {
-        let (status, body) = self.under_test.ask(method.clone(), path, body).await.map_err(|why| {
-            CaseError::differs(format!("{method} /api/v1/config: a response"), format!("no response: {why}"))
+        let (status, body) = self.under_test.ask(method.clone(), path, body).await.map_err(|error| {
+            CaseError::differs(
+                format!("{method} /api/v1/config: a response"),
+                format!("no response: {error}"),
+            )
         })?;
         let name = request_name(method.as_str(), &format!("config{path}"), &self.ctx.name(""));
         let received = Received { status, headers: Value::Null, body };

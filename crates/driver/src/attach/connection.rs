@@ -155,7 +155,7 @@ impl Connection {
         let token = connection.require_token(&variable, notify)?;
         let unreachable =
             explain_unreachable(&connection.endpoint, "the cluster", &connection.tls.ca_name).await;
-        unreachable.map_or(Ok((connection, token)), |why| Err(CommandError::setup(why)))
+        unreachable.map_or(Ok((connection, token)), |reason| Err(CommandError::setup(reason)))
     }
 
     /// Without another, it takes the one that `vault login` and `bao login` write.

@@ -39,8 +39,8 @@ pub(super) struct DiscoveredNode {
 pub(super) async fn discover(connection: &Connection) -> Result<Discovery, CommandError> {
     let Connection { endpoint, token, .. } = connection;
     let url = endpoint.url.as_str();
-    if let Some(why) = explain_unreachable(endpoint, "the node", &connection.tls.ca_name).await {
-        return Err(CommandError::setup(why));
+    if let Some(reason) = explain_unreachable(endpoint, "the node", &connection.tls.ca_name).await {
+        return Err(CommandError::setup(reason));
     }
     let client = Client::new(endpoint).map_err(CommandError::setup)?;
     let status = client.get("sys/seal-status").await.map_err(CommandError::setup)?.body;
@@ -52,8 +52,8 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
     }
     // A standby responds with a status other than 200.
     let health = client.call(Method::GET, "sys/health", None).await.map_err(CommandError::setup)?.body;
-    if let Some(why) = unusable(&health) {
-        return Err(CommandError::setup(format!("the node at {url} {why}")));
+    if let Some(reason) = unusable(&health) {
+        return Err(CommandError::setup(format!("the node at {url} {reason}")));
     }
     let (mut nodes, incomplete) = match token {
         Some(token) => match members(&client.with_token(token), url).await {
@@ -64,8 +64,8 @@ pub(super) async fn discover(connection: &Connection) -> Result<Discovery, Comma
             ),
         },
         None => {
-            let why = "without a token a cluster does not list its members; add one with --token-file";
-            (named_without_a_token(&client, url).await?, Some(why.to_owned()))
+            let reason = "without a token a cluster does not list its members; add one with --token-file";
+            (named_without_a_token(&client, url).await?, Some(reason.to_owned()))
         }
     };
     for node in &mut nodes {
@@ -210,8 +210,8 @@ fn keep_one_leader(nodes: &mut Vec<DiscoveredNode>) {
 /// The version of a node, or why it is unknown.
 async fn version_of(node: &DiscoveredNode, connection: &Connection) -> Result<String> {
     let endpoint = connection.endpoint_at(&node.api_addr)?;
-    if let Some(why) = explain_unreachable(&endpoint, &node.id, "ca_cert").await {
-        return Err(why.into());
+    if let Some(reason) = explain_unreachable(&endpoint, &node.id, "ca_cert").await {
+        return Err(reason.into());
     }
     let client = Client::new(&endpoint)?;
     let health = client.call(Method::GET, "sys/health", None).await?;

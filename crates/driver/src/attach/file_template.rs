@@ -24,8 +24,8 @@ pub(super) fn attach_file(
         "nodes:".to_owned(),
     ];
     lines.extend(discovery.nodes.iter().map(node));
-    if let Some(why) = &discovery.incomplete {
-        lines.push(format!("# Nodes may be missing: {}.", plain(why)));
+    if let Some(reason) = &discovery.incomplete {
+        lines.push(format!("# Nodes may be missing: {}.", plain(reason)));
         lines.push("# To measure, the leader is enough. For faults, add a line for every voter.".to_owned());
     }
     lines.extend(balancer(connection, &discovery.nodes).as_deref().map(service));

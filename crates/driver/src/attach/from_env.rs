@@ -22,8 +22,8 @@ async fn described(
     let mut connection = Connection::resolve(&Options::without("--cluster"), variable, notify)?;
     let token = connection.require_token(variable, notify)?;
     let found = discover(&connection).await?;
-    if let Some(why) = found.incomplete {
-        notify(&format!("nodes may be missing: {why}"));
+    if let Some(reason) = found.incomplete {
+        notify(&format!("nodes may be missing: {reason}"));
     }
     let (mut nodes, away): (Vec<DiscoveredNode>, Vec<DiscoveredNode>) =
         found.nodes.into_iter().partition(|node| node.answers);
@@ -124,7 +124,7 @@ mod tests {
 
     #[tokio::test]
     async fn what_is_missing_is_named_and_no_value_is_quoted() {
-        for (variables, why) in [
+        for (variables, reason) in [
             (&[][..], "add --cluster FILE, or set VAULT_ADDR and VAULT_TOKEN"),
             (&[("VAULT_ADDR", "http://me:hunter2@127.0.0.1:1")][..], "VAULT_ADDR is not the address"),
             (&[("VAULT_ADDR", "unix:///run/hunter2")][..], "Unix sockets are not supported"),
@@ -132,7 +132,7 @@ mod tests {
         ] {
             let (file, _) = with(variables).await;
             let message = file.unwrap_err();
-            assert!(message.contains(why) && !message.contains("hunter2"), "{message}");
+            assert!(message.contains(reason) && !message.contains("hunter2"), "{message}");
         }
     }
 }

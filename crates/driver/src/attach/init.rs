@@ -18,7 +18,7 @@ use vaultquake_scenario::{attach_file_from_text, fits_into_a_command};
 pub fn init(options: &AttachInitOptions) -> Exit {
     let runtime = match runtime() {
         Ok(runtime) => runtime,
-        Err(why) => return CommandError::setup(why).report(),
+        Err(reason) => return CommandError::setup(reason).report(),
     };
     match runtime.block_on(write(options, &variable_of_this_process, &mut |text| errln!("{text}"))) {
         Ok(()) => {
@@ -193,14 +193,14 @@ mod tests {
     #[tokio::test]
     async fn invalid_addresses_are_refused_without_being_quoted() {
         let folder = tempfile::tempdir().unwrap();
-        for (addr, user, why) in [
+        for (addr, user, reason) in [
             ("https://me:hunter2@127.0.0.1:8200", None, "not the address of a node's API"),
             ("http://127.0.0.1:8200", Some("a;hunter2"), "--ssh-user"),
         ] {
             let user = user.map(str::to_owned);
             let options = AttachInitOptions { ssh_user: user, ..options(addr, folder.path()) };
             let error = write(&options, &|_| None, &mut |_| {}).await.unwrap_err();
-            assert!(error.exit == Exit::Usage && error.why.contains(why), "{}", error.why);
+            assert!(error.exit == Exit::Usage && error.why.contains(reason), "{}", error.why);
             assert!(!error.why.contains("hunter2") && !options.out.exists(), "{}", error.why);
         }
     }

@@ -59,7 +59,7 @@ impl Report<'_> {
                 self.release,
                 self.release.spec()
             ),
-            Trial::Undecided(why) => format!("no result: {why}"),
+            Trial::Undecided(reason) => format!("no result: {reason}"),
         }
     }
 

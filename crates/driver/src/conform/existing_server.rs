@@ -22,8 +22,8 @@ pub async fn connect(
     let connection = Connection::resolve(&given, &variable, progress)?;
     let endpoint = connection.endpoint.clone();
     let token = connection.token.clone().unwrap_or_default();
-    if let Some(why) = explain_unreachable(&endpoint, "the server", &connection.tls.ca_name).await {
-        return Err(CommandError::setup(why));
+    if let Some(reason) = explain_unreachable(&endpoint, "the server", &connection.tls.ca_name).await {
+        return Err(CommandError::setup(reason));
     }
     let asked = Client::new(&endpoint).map_err(CommandError::setup)?;
     asked.with_token(&token).get("auth/token/lookup-self").await.map_err(|error| {

@@ -174,9 +174,9 @@ impl Request<'_> {
         let Some(service) = service else { return Ok(Some(subject)) };
         match subject.with_service(service).await {
             Ok(subject) => Ok(Some(subject)),
-            Err((subject, why)) => {
+            Err((subject, reason)) => {
                 subject.tear_down().await.map_err(CommandError::setup)?;
-                Err(CommandError::setup(why))
+                Err(CommandError::setup(reason))
             }
         }
     }
@@ -293,7 +293,7 @@ fn exit_of(result: &ConformanceResult, deny_skips: bool) -> Exit {
 
 fn proof_line(proof: &Proof) -> String {
     match (&proof.skipped, proof.missed.len()) {
-        (Some(why), _) => format!("{}: no answer to edit: {why}", proof.case),
+        (Some(reason), _) => format!("{}: no answer to edit: {reason}", proof.case),
         (None, 0) => format!("{}: fails in all {} edited runs", proof.case, proof.edits),
         (None, missed) => {
             let list = proof.missed.join("\n    ");

@@ -15,13 +15,13 @@ pub(super) fn add(all: &mut Vec<Diagnosis>, place: usize) {
     let lacks = |ability| engine_lacks(&engine, engine.check().is_err(), ability);
     all.insert(place, diagnose::clock(CONTAINER_CLOCK, lacks(Ability::ShiftClock)));
     for ability in Ability::ALL.into_iter().filter(|ability| *ability != Ability::ShiftClock) {
-        if let Some(why) =
-            lacks(ability).filter(|why| Some(why) != capabilities::of_docker(ability).lacks().as_ref())
+        if let Some(reason) =
+            lacks(ability).filter(|reason| Some(reason) != capabilities::of_docker(ability).lacks().as_ref())
         {
             all.push(Diagnosis {
                 name: ability.name(),
                 state: State::Missing,
-                detail: format!("in containers: {why}"),
+                detail: format!("in containers: {reason}"),
                 way_out: None,
             });
         }

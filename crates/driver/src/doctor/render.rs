@@ -42,10 +42,10 @@ fn words(capability: Capability, notes: &mut Vec<&str>) -> String {
         Capability::Yes => "yes".to_owned(),
         Capability::AsRoot => "as root".to_owned(),
         Capability::With(what) => format!("with {what}"),
-        Capability::No(why) => {
-            let at = notes.iter().position(|note| *note == why);
+        Capability::No(reason) => {
+            let at = notes.iter().position(|note| *note == reason);
             let at = at.unwrap_or_else(|| {
-                notes.push(why);
+                notes.push(reason);
                 notes.len() - 1
             });
             format!("no {})", at + 1)

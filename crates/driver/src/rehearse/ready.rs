@@ -124,8 +124,8 @@ fn name_leader(cluster: &mut PlannedCluster, today: &Today) -> Option<Obstacle> 
 fn read(folder: &Path) -> Result<(RehearsalReport, UpgradePlan)> {
     let path = folder.join(REHEARSAL_JSON);
     let read = || -> Result<RehearsalReport> { Ok(serde_json::from_slice(&std::fs::read(&path)?)?) };
-    let mut sheet = read().explain(|why| {
-        format!("{}: {why}; name the folder that `rehearse --to` has written", path.display())
+    let mut sheet = read().explain(|error| {
+        format!("{}: {error}; name the folder that `rehearse --to` has written", path.display())
     })?;
     match sheet.plan.take() {
         Some(plan) if !sheet.copy.paths_hidden => Ok((sheet, plan)),

@@ -27,7 +27,7 @@ const NO_JOB: &str = "`sandbox` is started by `vaultquake rehearse` and `run --s
 /// itself again.
 pub fn sandbox(inside: bool, sweep: Option<&Path>) -> Exit {
     let ended = if inside { run_job() } else { enter_and_wait(sweep) };
-    ended.unwrap_or_else(|why| CommandError::setup(why).report())
+    ended.unwrap_or_else(|reason| CommandError::setup(reason).report())
 }
 
 /// `sweep` is the run folder whose copy nobody else would remove, if the command outside is killed.

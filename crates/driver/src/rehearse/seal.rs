@@ -125,11 +125,11 @@ mod tests {
 
     #[test]
     fn the_snapshot_decides_whether_a_stanza_is_needed() {
-        let why = |kind, file: Option<&str>| read(kind, file.map(Path::new)).err().unwrap().to_string();
+        let reason = |kind, file: Option<&str>| read(kind, file.map(Path::new)).err().unwrap().to_string();
         assert!(read("shamir", None).unwrap().is_none());
-        assert!(why("shamir", Some("a.hcl")).contains("leave --seal out"));
-        assert!(why("transit", None).contains("Add --seal FILE"));
-        assert!(why("gcpckms", None).contains("--unwrap and a command like 'gcloud kms decrypt"));
-        assert!(why("awskms", Some("/none/a.hcl")).starts_with("--seal: there is no such file"));
+        assert!(reason("shamir", Some("a.hcl")).contains("leave --seal out"));
+        assert!(reason("transit", None).contains("Add --seal FILE"));
+        assert!(reason("gcpckms", None).contains("--unwrap and a command like 'gcloud kms decrypt"));
+        assert!(reason("awskms", Some("/none/a.hcl")).starts_with("--seal: there is no such file"));
     }
 }

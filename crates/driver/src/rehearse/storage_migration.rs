@@ -24,7 +24,7 @@ const HTML: &str = "migration.html";
 
 pub(super) fn read_store(options: &RehearseOptions, path: &Path) -> Result<OldStore, CommandError> {
     let store =
-        OldStore::read(path).map_err(|why| usage(format!("--snapshot: {}: {why}", path.display())))?;
+        OldStore::read(path).map_err(|error| usage(format!("--snapshot: {}: {error}", path.display())))?;
     let out = std::path::absolute(&options.out).map_err(CommandError::setup)?;
     let out = out.ancestors().find_map(|folder| folder.canonicalize().ok());
     if out.zip(path.canonicalize().ok()).is_some_and(|(out, store)| out.starts_with(store)) {

@@ -114,7 +114,8 @@ pub(super) fn upgrade_under_load(
     let ended = run_blocking(request, folder, jiff::Timestamp::now(), zero, progress, stop);
     let failure = ended.err().map(|error| error.to_string());
     let Ok(judged) = judge_and_report(folder) else { return (None, failure) };
-    let failure = failure.or(judged.harness_failed.map(|why| format!("Vaultquake itself failed: {why}")));
+    let failure =
+        failure.or(judged.harness_failed.map(|reason| format!("Vaultquake itself failed: {reason}")));
     (Some(UpgradeRun { result: judged.result, zero }), failure)
 }
 

@@ -98,7 +98,7 @@ impl Upgrade<'_> {
         }
         let plugins = self.options.to_plugins.as_deref().map(preflight::plugins).transpose();
         scenario.deployment.next_plugins =
-            plugins.explain(|why| why.to_string().replacen("--plugins", "--to-plugins", 1))?;
+            plugins.explain(|error| error.to_string().replacen("--plugins", "--to-plugins", 1))?;
         let config = self.add_next_files(scenario).context("--to-files")?;
         scenario.deployment.rehearsal = Some(Rollout { config }.into());
         self.twin.check_start(scenario, SuiteBackend::Process)
@@ -171,7 +171,7 @@ pub(super) fn planned(
         .use_twin(twin)
         .and_then(|()| bytes.map_or(Ok(()), |_| fit_config_to_copy(&mut planned.scenario)));
     let used = used.and_then(|()| twin.check_start(&planned.scenario, SuiteBackend::Process));
-    used.map_err(|why| usage(format!("{}: {why}", if twin.is_whole() { "--like" } else { "--config" })))?;
+    used.map_err(|error| usage(format!("{}: {error}", if twin.is_whole() { "--like" } else { "--config" })))?;
     let scenario = &mut planned.scenario;
     if bytes.is_some() {
         // The copy brings its own audit devices.

@@ -18,8 +18,8 @@ use vaultquake_model::record::RunFolder;
 use vaultquake_run::runner::{Progress, RunStatus, Stop};
 
 pub fn serve() -> Exit {
-    let Err(why) = run_job();
-    errln!("{why}");
+    let Err(error) = run_job();
+    errln!("{error}");
     Exit::Trouble
 }
 

@@ -26,7 +26,8 @@ impl HistoryFile {
     /// The file exists and cannot be used. Without it, an open safety violation would be forgotten.
     pub fn read(out: &Path, key: String) -> Result<Self> {
         let path = out.join(FILE);
-        let why = match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<Self>(&bytes)?)) {
+        let reason = match std::fs::read(&path).and_then(|bytes| Ok(serde_json::from_slice::<Self>(&bytes)?))
+        {
             Ok(file) if file.version == VERSION => return Ok(Self { key, ..file }),
             Ok(_) => "a newer Vaultquake has written it".to_owned(),
             Err(error) if error.kind() == ErrorKind::NotFound => {
@@ -35,7 +36,7 @@ impl HistoryFile {
             Err(error) => error.to_string(),
         };
         bail!(
-            "{}: {why}; restore this file, or remove it to begin without the earlier nights",
+            "{}: {reason}; restore this file, or remove it to begin without the earlier nights",
             path.display()
         )
     }

@@ -86,13 +86,13 @@ impl Launcher {
         let console = if siblings.at_most() > 1 { Console::silent() } else { self.terminal.clone() };
         let outcome = match prepared {
             // A cluster on the newest release has no upgrade, and --deny-skips must not fail for that.
-            Err(why) if why.missing && entry.has_guessed_upgrade => {
-                return Err((LeftOutFor::Unsupported, why.words));
+            Err(reason) if reason.missing && entry.has_guessed_upgrade => {
+                return Err((LeftOutFor::Unsupported, reason.words));
             }
-            Err(why) if why.missing => return Err((LeftOutFor::Skipped, why.words)),
-            Err(why) => {
-                console.line(&format!("{}: {}", entry.item, why.words));
-                RunOutcome::HarnessError(HarnessError { is_of_setup: true, ..why.words.into() })
+            Err(reason) if reason.missing => return Err((LeftOutFor::Skipped, reason.words)),
+            Err(reason) => {
+                console.line(&format!("{}: {}", entry.item, reason.words));
+                RunOutcome::HarnessError(HarnessError { is_of_setup: true, ..reason.words.into() })
             }
             Ok(target) => {
                 let job = Job { place: 0, planned: &entry.planned, seed: entry.seed };
@@ -106,11 +106,11 @@ impl Launcher {
                 | RunOutcome::Judged { harness_failed: Some(_), .. }
         );
         let (measured, folder) = match outcome {
-            RunOutcome::Unsupported(why) => return Err((LeftOutFor::Unsupported, why)),
-            RunOutcome::HarnessError(HarnessError { message: why, .. })
-            | RunOutcome::FileFailed(why, _)
-            | RunOutcome::WrongKeys(why) => (Err(why), None),
-            RunOutcome::Judged { harness_failed: Some(why), folder, .. } => (Err(why), Some(folder)),
+            RunOutcome::Unsupported(reason) => return Err((LeftOutFor::Unsupported, reason)),
+            RunOutcome::HarnessError(HarnessError { message: reason, .. })
+            | RunOutcome::FileFailed(reason, _)
+            | RunOutcome::WrongKeys(reason) => (Err(reason), None),
+            RunOutcome::Judged { harness_failed: Some(reason), folder, .. } => (Err(reason), Some(folder)),
             RunOutcome::Judged { result, details, folder, .. } => {
                 let scenario = &entry.planned.scenario;
                 let judge = &details.judge;
@@ -198,7 +198,7 @@ fn prepare<'s>(
     if *has_guessed_upgrade && !found.as_ref().is_ok_and(is_upgrade) {
         return Err(missing("no newer release was found; name your next version with --to".into()));
     }
-    let target = found.as_mut().map_err(|why| why.clone())?;
+    let target = found.as_mut().map_err(|reason| reason.clone())?;
     storage::apply(options, scenario, &mut progress)
         .map_err(|error| SkipReason { missing: false, words: error.into() })?;
     storage::check_consul(scenario, target).map_err(missing)?;

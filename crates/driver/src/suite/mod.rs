@@ -43,16 +43,16 @@ use vaultquake_scenario::{SUITE_TIME_MAX, is_suite, shipped_name};
 
 /// Runs the suite that the command line names. `None` if it names no suite.
 pub fn run(options: &RunOptions) -> Option<Exit> {
-    let refused = |why: &dyn std::fmt::Display| {
-        errln!("vaultquake: {why}");
+    let refused = |reason: &dyn std::fmt::Display| {
+        errln!("vaultquake: {reason}");
         Some(Exit::Usage)
     };
     let Some(path) = options.paths.iter().find(|path| is_suite(path)) else {
         let flag = options.date.map(|_| "--date").or(options.against.first().map(|_| "--against"))?;
         return refused(&format!("{flag} works only with a suite, and none was named"));
     };
-    if let Some(why) = conflicting_option(options) {
-        return refused(&why);
+    if let Some(reason) = conflicting_option(options) {
+        return refused(&reason);
     }
     if let Err(error) = options.server.server.parse::<ServerSpec>()
         && (options.server.typed().is_some() || !options.like.is_given())
@@ -128,7 +128,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
         terms.commit = TrackedFiles::find(&typed.like.like).and_then(|files| files.commit());
         match Baseline::of_earlier_night(&history.own(), typed, &terminal, &interrupts) {
             Ok(earlier) => baseline = Some(earlier),
-            Err(why) => terms.why_no_baseline = Some(why.into()),
+            Err(error) => terms.why_no_baseline = Some(error.into()),
         }
     }
     let mut runner =
@@ -161,11 +161,11 @@ fn plan_for(
     }
     let mut plan = suite.plan(Night::new(options.seed, options.date), options.shard)?;
     plan.tonight.retain_mut(|entry| {
-        let Err(why) = put_on_twin(entry, twin) else { return true };
+        let Err(error) = put_on_twin(entry, twin) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
             let reason = LeftOutFor::Unsupported;
-            terminal.line(&format!("not run: {}: {}: {why}", entry.item, reason.words()));
-            plan.left_out.push(LeftOut { item: entry.item.clone(), reason, why: why.into() });
+            terminal.line(&format!("not run: {}: {}: {error}", entry.item, reason.words()));
+            plan.left_out.push(LeftOut { item: entry.item.clone(), reason, why: error.into() });
         }
         false
     });
@@ -195,7 +195,7 @@ fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
         ),
         (options.repeat != 1, "the suite file says how often each scenario runs: remove --repeat"),
     ];
-    rules.into_iter().find(|(holds, _)| *holds).map(|(_, why)| why)
+    rules.into_iter().find(|(holds, _)| *holds).map(|(_, reason)| reason)
 }
 
 /// The plan of a night in words, and its scenarios with their seeds.

@@ -139,14 +139,14 @@ fn merge(
     for (number, items) in (1..=newest.split.shard.count).zip(&newest.split.items) {
         let shard = Shard { number, ..newest.split.shard };
         let Some((folder, ShardFile { report, .. })) = by_number.get(&number) else {
-            let why = format!("shard {shard} is missing");
+            let reason = format!("shard {shard} is missing");
             let left = |item: &SuiteItem| LeftOut {
                 item: item.clone(),
                 reason: LeftOutFor::NotReached,
-                why: why.clone(),
+                why: reason.clone(),
             };
             all.left_out.extend(items.iter().map(left));
-            gaps.push(why);
+            gaps.push(reason);
             continue;
         };
         match report.end {

@@ -53,13 +53,13 @@ pub(super) fn comments(traffic: &Traffic, failed: u64) -> Vec<String> {
     let mut comments: Vec<_> = idle_time(traffic).into_iter().collect();
     comments.push(lines(traffic));
     comments.extend(unread(traffic));
-    for (count, noun, why) in [
+    for (count, noun, reason) in [
         (failed, "request", "that failed in the log"),
         (traffic.over_limit, "request", "beyond the reader's limit of distinct requests"),
         (traffic.forwarded, "attempt", "of standbys, which the active node logs again"),
         (traffic.without_response, "request", "without a response entry"),
     ] {
-        comments.extend((count > 0).then(|| format!("Not counted: {} {why}.", counted(count, noun))));
+        comments.extend((count > 0).then(|| format!("Not counted: {} {reason}.", counted(count, noun))));
     }
     if traffic.untimed > 0 {
         let untimed = counted(traffic.untimed, "request");

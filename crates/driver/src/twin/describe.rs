@@ -264,7 +264,7 @@ impl<'d> Description<'d> {
                 let config = ConfigFile { path: "stand-in.cfg".into(), text };
                 self.spec.balancer = Some(BalancerKind::HaproxyConfig { config, section: None });
             }
-            Entrance::Untested(why) => return Some(why),
+            Entrance::Untested(reason) => return Some(reason),
         }
         None
     }

@@ -97,7 +97,7 @@ fn planned_on(backend: SuiteBackend, twin: &Twin, name: &str) -> Result<Scenario
     let mut scenario = twin.load(&path, None)?.unwrap_or_else(|| load_scenario(&path).unwrap());
     twin.fit(&mut scenario, backend)?;
     let mut scenario = with_faults_drawn(&scenario, 1);
-    check_scenario(&scenario).map_err(|why| why.to_string())?;
+    check_scenario(&scenario).map_err(|error| error.to_string())?;
     twin.place(&mut scenario, backend == SuiteBackend::Process, &twin.named_server());
     Ok(scenario)
 }
@@ -156,7 +156,7 @@ fn what_did_not_run_is_never_called_yours() {
 
 #[test]
 fn a_scenario_that_makes_no_sense_is_left_out_with_its_reason() {
-    for (sheet, name, why) in [
+    for (sheet, name, reason) in [
         ("", "kms-away-one-node", "unsealed with key shares"),
         ("", "postgresql-leader-kill", "the cluster has Raft"),
         ("", "expired-leader", "TLS"),
@@ -165,7 +165,7 @@ fn a_scenario_that_makes_no_sense_is_left_out_with_its_reason() {
         ("audit: none\n", "audit-rotated", "audit"),
     ] {
         let refused = planned(&Team::usual(sheet).twin().unwrap(), name).unwrap_err().to_string();
-        assert!(refused.contains(why), "{name}: {refused}");
+        assert!(refused.contains(reason), "{name}: {refused}");
     }
     let without_file =
         Team::new("raft", "shamir").with("vaultquake.yaml", "kind: deployment\nroute: haproxy\n");
@@ -212,8 +212,8 @@ fn a_key_in_the_sheet_is_refused_and_never_quoted() {
         [share.to_owned(), format!("[{share}]"), format!("{share} {share}"), format!("x{}", &share[..9])]
     {
         let team = Team::usual(&format!("snapshot: a.hcl\nkeys: {keys}\n"));
-        let why = team.twin().err().unwrap().to_string();
-        assert!(why.contains("vaultquake.yaml:5") && !why.contains(&share[..9]), "{why}");
+        let reason = team.twin().err().unwrap().to_string();
+        assert!(reason.contains("vaultquake.yaml:5") && !reason.contains(&share[..9]), "{reason}");
     }
 }
 
@@ -259,7 +259,7 @@ fn of_sources(sources: [&str; 2], storage: &str, seal: &str) -> (Team, Twin) {
     let mut flags = team.flags(&like);
     flags.config.extend(sources.contains(&"config").then(|| team.0.path().join("a.hcl")));
     let twin = twin(flags, sources.contains(&"snapshot").then(|| snapshot(seal, 3, "2.0.1")));
-    (team, twin.unwrap_or_else(|why| panic!("{sources:?} {storage} {seal}: {why}")))
+    (team, twin.unwrap_or_else(|reason| panic!("{sources:?} {storage} {seal}: {reason}")))
 }
 
 #[test]
@@ -285,10 +285,10 @@ fn every_pair_of_parts_reaches_the_start_or_is_refused_with_a_reason() {
             let case = format!("{sources:?} {storage} {seal} {kind} {backend:?}");
             let scenario = match planned_on(backend, &twin, kind) {
                 Ok(scenario) => scenario,
-                Err(why) => {
+                Err(error) => {
                     let must_start = (storage, seal, kind, backend)
                         == ("raft", "shamir", "leader-kill", SuiteBackend::Process);
-                    assert!(!must_start && why.to_string().split(' ').count() > 3, "{case}: {why}");
+                    assert!(!must_start && error.to_string().split(' ').count() > 3, "{case}: {error}");
                     continue;
                 }
             };

@@ -14,7 +14,7 @@ pub(super) fn needs_a_copy(options: &RunOptions) -> Result<(), CommandError> {
         "`vaultquake traffic {}` prints its mix as a scenario that needs no snapshot",
         shell_quote(&log.to_string_lossy())
     );
-    let why = match (options.backend, &options.copy.snapshot) {
+    let reason = match (options.backend, &options.copy.snapshot) {
         (Backend::Attach | Backend::Kubernetes, _) => {
             "the requests of a log overwrite secrets, so they never go to a running cluster. Remove \
              --backend, and give --snapshot FILE --keys FILE"
@@ -25,7 +25,7 @@ pub(super) fn needs_a_copy(options: &RunOptions) -> Result<(), CommandError> {
         }
         (_, Some(_)) => return Ok(()),
     };
-    Err(usage(format!("--audit-log: {why}; or {mix}")))
+    Err(usage(format!("--audit-log: {reason}; or {mix}")))
 }
 
 /// Checks the logs, before anything starts.

@@ -100,7 +100,7 @@ fn check_data_options(options: &RunOptions) -> Result<(), CommandError> {
         (options.jobs > Some(1), "a sandbox cannot tell how other runs disturb it", "--jobs"),
     ];
     match rules.into_iter().find(|(holds, ..)| *holds) {
-        Some((_, why, option)) => Err(usage(format!("--snapshot: {why}; remove {option}"))),
+        Some((_, reason, option)) => Err(usage(format!("--snapshot: {reason}; remove {option}"))),
         None => Ok(()),
     }
 }
@@ -142,7 +142,7 @@ mod tests {
             keys: Some("keys".into()),
             ..CopyOptions::default()
         };
-        let why = check_options(&RunOptions { copy, ..docker }).unwrap_err().why;
-        assert!(why.ends_with("remove --backend"), "{why}");
+        let reason = check_options(&RunOptions { copy, ..docker }).unwrap_err().why;
+        assert!(reason.ends_with("remove --backend"), "{reason}");
     }
 }

@@ -325,10 +325,10 @@ mod tests {
 
     #[test]
     fn other_files_are_refused() {
-        for (text, why) in
+        for (text, reason) in
             [("storage \"raft\" {}", "no `auto_auth`"), ("cache {}\nexit_after_auth = true", "ends it")]
         {
-            assert!(rewritten(text).unwrap_err().why.contains(why), "{text}");
+            assert!(rewritten(text).unwrap_err().why.contains(reason), "{text}");
         }
     }
 }

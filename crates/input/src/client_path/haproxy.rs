@@ -369,7 +369,7 @@ mod tests {
 
     #[test]
     fn what_could_change_the_result_is_refused_with_its_line() {
-        for (more, line, why) in [
+        for (more, line, reason) in [
             (" option external-check", 10, "`option external-check` is not"),
             (" option \"transparent\"", 10, "is not supported"),
             (" dispatch outside:1", 10, "`dispatch` is not"),
@@ -382,7 +382,7 @@ mod tests {
             ("listen other\n server a outside:1", 0, "several sections"),
         ] {
             let error = rewritten(&format!("{PASSING}{more}"), None, true).unwrap_err();
-            assert!(error.line == line && error.why.contains(why), "{more}: {error:?}");
+            assert!(error.line == line && error.why.contains(reason), "{more}: {error:?}");
         }
     }
 

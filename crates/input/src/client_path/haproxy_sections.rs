@@ -136,7 +136,7 @@ impl<'t> Sections<'t> {
             (0..self.0.len()).filter(|index| fits(&self.0[*index])).collect()
         };
         let found = Some(find("frontend listen")).filter(|found| !found.is_empty());
-        let why = match (&found.unwrap_or_else(|| find("backend"))[..], name) {
+        let reason = match (&found.unwrap_or_else(|| find("backend"))[..], name) {
             ([index], _) => return Ok(*index),
             ([], None) => {
                 return Err(ConfigError::new(0, "it has no `server` line", "is this a haproxy.cfg?"));
@@ -145,7 +145,7 @@ impl<'t> Sections<'t> {
             _ => "several sections lead to servers".to_owned(),
         };
         let names = self.names("frontend listen backend");
-        Err(ConfigError::new(0, why, format!("name that of the cluster with `section`: {names}")))
+        Err(ConfigError::new(0, reason, format!("name that of the cluster with `section`: {names}")))
     }
 
     fn names(&self, kinds: &str) -> String {

@@ -245,8 +245,8 @@ fn plain<'w>(directive: &Directive, word: &'w str) -> Result<&'w str, ConfigErro
     if is_plain || directive.name() == "hash" && is_in(VARIABLES, word) {
         return Ok(word);
     }
-    let why = format!("`{}` has a value that is no number and no keyword", name(directive.name()));
-    Err(ConfigError::new(directive.line, why, "use a copy with a plain value; addresses need no change"))
+    let reason = format!("`{}` has a value that is no number and no keyword", name(directive.name()));
+    Err(ConfigError::new(directive.line, reason, "use a copy with a plain value; addresses need no change"))
 }
 
 #[cfg(test)]
@@ -321,7 +321,7 @@ mod tests {
     #[test]
     fn what_could_change_the_result_is_refused_with_its_line() {
         let other = format!("{}\nserver {{ proxy_pass outside:1; }}", with(""));
-        for (text, line, why) in [
+        for (text, line, reason) in [
             (with("health_check;"), 4, "`health_check` is not"),
             (with("error_page 502 = @other;"), 4, "`error_page` is not"),
             (with("if ($a) { proxy_pass http://outside; }"), 4, "`if` is not"),
@@ -335,7 +335,7 @@ mod tests {
             ("http { include conf.d/*; }".to_owned(), 0, "no `proxy_pass`"),
         ] {
             let error = rewritten(&text, None, true).unwrap_err();
-            assert!(error.line == line && error.why.contains(why), "{text}: {error:?}");
+            assert!(error.line == line && error.why.contains(reason), "{text}: {error:?}");
         }
         assert!(rewritten(&other, Some("vault"), true).is_ok());
     }

@@ -29,7 +29,7 @@ impl Directive {
         while let Some(first) = text[at..].chars().next() {
             let rest = &text[at..];
             let mut length = first.len_utf8();
-            let error = |why| Err(ConfigError::new(line, why, "check the file with `nginx -t`"));
+            let error = |reason| Err(ConfigError::new(line, reason, "check the file with `nginx -t`"));
             match first {
                 '#' => length = rest.find('\n').unwrap_or(rest.len()),
                 ';' | '{' if next.words.is_empty() => return error("a directive has no name"),

@@ -22,8 +22,8 @@ impl<'d> NginxRoute<'d> {
         collect(&mut vec![file], &mut routes);
         routes.retain(|route| route.server().is_some());
         if routes.len() > ROUTES_MAX {
-            let why = format!("it has more than {ROUTES_MAX} `proxy_pass`");
-            return Err(ConfigError::new(0, why, "use a copy with only the `server` of the cluster"));
+            let reason = format!("it has more than {ROUTES_MAX} `proxy_pass`");
+            return Err(ConfigError::new(0, reason, "use a copy with only the `server` of the cluster"));
         }
         Ok(routes)
     }

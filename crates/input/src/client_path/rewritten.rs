@@ -19,8 +19,8 @@ pub struct ConfigError {
 }
 
 impl ConfigError {
-    pub(super) fn new(line: usize, why: impl Into<String>, help: impl Into<String>) -> Self {
-        Self { line, why: why.into(), help: help.into() }
+    pub(super) fn new(line: usize, reason: impl Into<String>, help: impl Into<String>) -> Self {
+        Self { line, why: reason.into(), help: help.into() }
     }
 }
 
@@ -70,9 +70,9 @@ pub(super) fn fewer_servers(
         return Ok(Some(format!("only the first {nodes} of its {servers} servers are used")));
     }
     if servers > nodes {
-        let why = format!("the number of servers is {servers}, but that of the nodes is {nodes}");
+        let reason = format!("the number of servers is {servers}, but that of the nodes is {nodes}");
         let help = "set `nodes` in the scenario, or use a copy with one `server` line for each node";
-        return Err(ConfigError::new(line, why, help));
+        return Err(ConfigError::new(line, reason, help));
     }
     Ok((servers < nodes).then(|| format!("it leads to only {servers} of {nodes} nodes, beginning with n1")))
 }

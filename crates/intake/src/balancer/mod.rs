@@ -79,7 +79,7 @@ fn program_of(text: &str) -> Option<BalancerProgram> {
 impl Behaviour {
     /// A drill would measure a balancer that sends requests to dead nodes, which the real one does not.
     fn check_that_it_chooses(&self) -> Result<(), ConfigError> {
-        let why = match &self.servers[..] {
+        let reason = match &self.servers[..] {
             [only] if only.is_local() => "it leads only to the server on its own machine",
             servers if servers.iter().any(Address::is_a_service) && !self.finds_servers => {
                 "DNS chooses its node"
@@ -90,6 +90,6 @@ impl Behaviour {
             _ => return Ok(()),
         };
         let help = "drills go to the nodes without it; to test it, use a copy that lists each node";
-        Err(ConfigError { line: self.line, why: why.to_owned(), help: help.to_owned() })
+        Err(ConfigError { line: self.line, why: reason.to_owned(), help: help.to_owned() })
     }
 }

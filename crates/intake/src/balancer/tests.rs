@@ -95,13 +95,13 @@ fn other_files_are_not_taken() {
 
 #[test]
 fn what_a_drill_cannot_show_is_an_error_with_its_place() {
-    for (text, why) in [
+    for (text, reason) in [
         ("server { proxy_pass vault; }".to_owned(), "lb:1: the file does not show"),
         ("server { proxy_pass 127.0.0.1:8200; }".to_owned(), "its own machine"),
         ("listen v\n server a active.vault.service.consul:8200".to_owned(), "DNS chooses"),
     ] {
         let error = read(&text).unwrap().err().unwrap().to_string();
-        assert!(error.contains(why), "{error}");
+        assert!(error.contains(reason), "{error}");
     }
     let found =
         read("listen v\n option httpchk GET /v1/sys/health\n server-template v 5 vault.service.consul check");

@@ -12,8 +12,8 @@ pub(super) fn read_original(file: &Path) -> Result<String> {
     let bytes =
         std::fs::read(file).map_err(|error| InputError::new(file, format!("it cannot be read: {error}")))?;
     let is_plain = |text: &String| text.matches('\r').count() == text.matches("\r\n").count();
-    let why = "a patch needs UTF-8 with LF or CRLF as line ends; save it so";
-    Ok(String::from_utf8(bytes).ok().filter(is_plain).ok_or_else(|| InputError::new(file, why))?)
+    let reason = "a patch needs UTF-8 with LF or CRLF as line ends; save it so";
+    Ok(String::from_utf8(bytes).ok().filter(is_plain).ok_or_else(|| InputError::new(file, reason))?)
 }
 
 /// The lines of a source beside those of its file. Both are counted from 0, at the start of the source.

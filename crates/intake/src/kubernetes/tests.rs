@@ -450,8 +450,8 @@ fn the_output_of_kubectl_may_lack_kinds_and_have_older_pods() {
 fn a_file_with_no_replicas_is_not_valid() {
     let manifests = MANIFESTS.replace("replicas: 3", "replicas: 0");
     for text in ["server:\n  ha: { enabled: true, replicas: 0 }", &manifests] {
-        let why = crate::describe("vault/values.yaml".as_ref(), text).unwrap().unwrap_err();
-        assert!(why.to_string().ends_with(NO_REPLICAS));
+        let reason = crate::describe("vault/values.yaml".as_ref(), text).unwrap().unwrap_err();
+        assert!(reason.to_string().ends_with(NO_REPLICAS));
     }
 }
 

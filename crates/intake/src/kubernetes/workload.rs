@@ -68,12 +68,12 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
         });
     }
     if let Some(field) = left_out.first() {
-        let why = format!(
+        let reason = format!(
             "`{}` of the servers' workload could not be evaluated; give the output of `kubectl get -o yaml`, \
              `helm template` or `kustomize build`",
             field.trim_start_matches('/').replace('/', ".")
         );
-        deployed.leave(&object.place.file, why);
+        deployed.leave(&object.place.file, reason);
         deployed.findings.retain(|finding| finding.harm == Harm::LessReserve);
         for sighting in &mut deployed.operations.details.sightings {
             sighting.place.doubt("the rest of the pod does not change that");

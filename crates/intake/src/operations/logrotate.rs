@@ -221,12 +221,12 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         });
         let place = stanza.place.clone();
         if let Some(doubt) = doubt {
-            let why = format!(
+            let reason = format!(
                 "no drill follows the log rotation in line {}, because {doubt}; try it on one \
                  standby, and list this file under `reviewed`",
                 place.line
             );
-            deployment.leave(&place.file, &why);
+            deployment.leave(&place.file, &reason);
         } else if let Some(effect) = effect {
             deployment.take(&place.file, FileRole::LogRotation);
             let lacks_reload = outcome == Some(Outcome::CannotReload);

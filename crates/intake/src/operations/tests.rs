@@ -130,16 +130,16 @@ fn only_a_command_that_backs_up_this_storage_counts() {
 
 #[test]
 fn a_schedule_that_never_fires_is_no_backup_and_says_why() {
-    let is_stopped = |files: &[(&str, &str)], why: &str| {
-        assert_eq!(backup("raft", files), "none", "{why}");
-        assert!(found("raft", files)[0].what.contains(why), "{why}");
+    let is_stopped = |files: &[(&str, &str)], reason: &str| {
+        assert_eq!(backup("raft", files), "none", "{reason}");
+        assert!(found("raft", files)[0].what.contains(reason), "{reason}");
     };
     is_stopped(&[("a.cron", "#0 * * * * root /usr/local/bin/job.sh"), JOB], "commented out");
     is_stopped(&[("a.cron", "0 3 31 2 * root job.sh"), JOB], "does not exist");
     is_stopped(&[("a.cron", &format!("@daily {SAVE} raft-$(date +%F).snap"))], "first `%`");
     is_stopped(&[("cron.d/a", "@daily /opt/job.sh"), JOB], "for the user");
     assert_eq!(codes("raft", &[("a.cron", &format!("@daily {SAVE} /mnt/$(date +\\%s)"))]), "");
-    for (timer, service, why) in [
+    for (timer, service, reason) in [
         ("OnUnitActiveSec=1h", "", "the first one"),
         ("OnBootSec=1h", "", "only once"),
         ("OnCalendar=daily", "\nType=oneshot\nRestart=always", "this `Restart`"),
@@ -151,7 +151,7 @@ fn a_schedule_that_never_fires_is_no_backup_and_says_why() {
         let service = format!("[Service]\nExecStart=/opt/job.sh{service}");
         is_stopped(
             &[("a.timer", &format!("[Timer]\n{timer}\n{INSTALL}")), ("a.service", &service), JOB],
-            why,
+            reason,
         );
     }
     let timer = format!("[Timer]\nOnActiveSec=1min\nOnUnitActiveSec=1h\nRandomizedDelaySec=60\n{INSTALL}");

@@ -34,8 +34,9 @@ pub(crate) fn configurations<'s>(
             // Promtail has the same key.
             Ok(documents) => found.extend(documents.into_iter().filter(|file| file.get("clients").is_none())),
             Err(place) => {
-                let why = format!("{place} is no YAML; render it, and check it with `promtool check config`");
-                deployment.leave(&source.file, &why);
+                let reason =
+                    format!("{place} is no YAML; render it, and check it with `promtool check config`");
+                deployment.leave(&source.file, &reason);
             }
         }
     }

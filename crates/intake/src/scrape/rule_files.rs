@@ -35,9 +35,9 @@ pub fn keep_loaded(
             return true;
         }
         if named.is_empty() {
-            let why =
+            let reason =
                 format!("the `rule_files` of {place} do not name it; add it, or list it under `reviewed`");
-            deployment.leave(&source.file, &why);
+            deployment.leave(&source.file, &reason);
         } else {
             let done = format!("{} was loaded, although this names another folder.", source.file.display());
             doubts.push(difference_at(

@@ -40,8 +40,8 @@ impl Node {
                 } else {
                     "this is a template, so name the file that a server gets from it"
                 };
-                let why = format!("{}; {way_out}", error.why);
-                InputError::at(&source.file, source.place(error.line).line, why)
+                let reason = format!("{}; {way_out}", error.why);
+                InputError::at(&source.file, source.place(error.line).line, reason)
             })?;
             Ok(ConfigFile { path: source.file.clone(), hcl })
         };
@@ -53,12 +53,12 @@ impl Node {
             files.stanzas("storage").pop().map(|stanza| Placed { value: stanza.kind, place: stanza.place });
         let storage =
             storage.unwrap_or_else(|| Placed { value: String::new(), place: texts[0].source.place(1) });
-        let config = config.map_err(|why| {
-            let why = why.to_string();
-            let listener = files.stanzas("listener").into_iter().find(|_| why.starts_with("the listener"));
-            let seal = files.stanzas("seal").into_iter().find(|_| why.contains("a seal "));
+        let config = config.map_err(|reason| {
+            let reason = reason.to_string();
+            let listener = files.stanzas("listener").into_iter().find(|_| reason.starts_with("the listener"));
+            let seal = files.stanzas("seal").into_iter().find(|_| reason.contains("a seal "));
             let place = listener.or(seal).map_or_else(|| storage.place.clone(), |stanza| stanza.place);
-            InputError::at(&place.file, place.line, why)
+            InputError::at(&place.file, place.line, reason)
         })?;
         Ok(Self { texts, files, config, storage })
     }

@@ -29,8 +29,8 @@ impl<'f> Entry<'f> {
         Place { file: self.path.to_owned(), line: self.text.lines().position(has_key).unwrap_or(0) + 1 }
     }
 
-    pub fn error(self, why: impl Into<String>) -> InputError {
-        InputError::at(self.path, self.place().line, why)
+    pub fn error(self, reason: impl Into<String>) -> InputError {
+        InputError::at(self.path, self.place().line, reason)
     }
 
     pub fn must_be(self, form: &str) -> InputError {
@@ -80,7 +80,7 @@ impl<'f> Entry<'f> {
 
     pub fn span(self) -> Result<Span> {
         let text = if self.value == 0 { "0s".to_owned() } else { self.written() };
-        text.parse().map_err(|why| self.error(format!("`{}`: {why}", self.key)))
+        text.parse().map_err(|error| self.error(format!("`{}`: {error}", self.key)))
     }
 
     pub fn count(self, range: RangeInclusive<u8>) -> Result<u8> {

@@ -155,13 +155,13 @@ pub fn read_promises(path: &Path) -> Result<PromisesFile, InputError> {
 
 pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputError> {
     let keys: Map<String, Value> = serde_saphyr::from_str(text).map_err(|error| {
-        let (line, why) = line_and_message(error);
-        let why = if why.starts_with("duplicate mapping key") {
+        let (line, reason) = line_and_message(error);
+        let reason = if reason.starts_with("duplicate mapping key") {
             "this key is set twice; keep one of the two".to_owned()
         } else {
-            format!("this is not valid YAML: {why}; write `key: value`")
+            format!("this is not valid YAML: {reason}; write `key: value`")
         };
-        InputError::at(path, line as usize, why)
+        InputError::at(path, line as usize, reason)
     })?;
     let file = Entry { path, text, key: "", value: &Value::Object(keys) };
     file.allow_only(&KEYS)?;

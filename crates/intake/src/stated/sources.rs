@@ -63,7 +63,7 @@ fn path(entry: Entry) -> Result<Placed<PathBuf>, InputError> {
         .filter(|text| !text.is_empty() && !text.contains('\n'))
         .ok_or_else(wrong)?;
     let folder = entry.path.parent().unwrap_or(Path::new(""));
-    let value = folder.join(at_home(text.into()).map_err(|why| entry.error(why.to_string()))?);
+    let value = folder.join(at_home(text.into()).map_err(|error| entry.error(error.to_string()))?);
     if !value.exists() && text.split([' ', ',']).any(|word| kind_of(word).is_some()) {
         return Err(wrong());
     }

@@ -203,9 +203,9 @@ fn complete_facts(deployment: &mut Deployment, nodes: &[Node], stated: &Facts, i
     deployment.unread.extend(statements::contradicted(&audit, facts));
     *facts = audit.or(take(facts));
     if deployment.rules.is_none() && facts.monitoring.value() == Some(&Monitoring::Rules) {
-        let why = "it refers to alert rules, and no rule file that can be used was found; add that file";
+        let reason = "it refers to alert rules, and no rule file that can be used was found; add that file";
         let place = take(&mut facts.monitoring).place().cloned();
-        deployment.unread.extend(place.map(|place| UnreadFile { path: place.file, why: why.to_owned() }));
+        deployment.unread.extend(place.map(|place| UnreadFile { path: place.file, why: reason.to_owned() }));
     }
 }
 
@@ -239,8 +239,8 @@ fn add_findings(deployment: &mut Deployment, nodes: &[Node], variables: &BTreeSe
 /// Names every file that is about the server and was not taken, unless the user has reviewed it.
 fn account_for(deployment: &mut Deployment, files: &[&File], others: &[&File], stated: &PromisesFile) {
     for file in others.iter().filter(|file| is_recognised(file)) {
-        let why = "its path names another environment; to use it, name only the files of that environment";
-        deployment.leave(&file.path, why);
+        let reason = "its path names another environment; to use it, name only the files of that environment";
+        deployment.leave(&file.path, reason);
     }
     retain_distinct(&mut deployment.unread, |file| (file.path.clone(), file.why.clone()));
     let listed: BTreeSet<_> = deployment.listed_paths().collect();

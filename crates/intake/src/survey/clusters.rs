@@ -78,7 +78,7 @@ pub fn of_drafts(drafts: Vec<Draft>, files: &[File]) -> (Vec<Cluster>, Vec<Failu
                 }
                 None => groups.push(Peers { site, nodes: vec![node], doubt }),
             },
-            Err(why) => failures.push(Failure { site, why: why.into() }),
+            Err(error) => failures.push(Failure { site, why: error.into() }),
         }
     }
     let foreign = files.iter().find(|file| file.is_foreign()).and_then(|file| file.sighting);

@@ -166,8 +166,8 @@ fn take(deployment: &mut Deployment, path: &Path, kind: &Kind) {
             FileRole::AuditLog
         }
         Kind::Keys if deployment.keys.is_some() => {
-            let why = "another file of keys was taken; put all shares into one file, and name only that";
-            return deployment.leave(path, why);
+            let reason = "another file of keys was taken; put all shares into one file, and name only that";
+            return deployment.leave(path, reason);
         }
         Kind::Keys => {
             deployment.keys = Some(path.to_owned());
@@ -179,7 +179,7 @@ fn take(deployment: &mut Deployment, path: &Path, kind: &Kind) {
             deployment.clients.push((**client).clone());
             if client.is_proxy { FileRole::Proxy } else { FileRole::Agent }
         }
-        Kind::Unusable(why) => return deployment.leave(path, why),
+        Kind::Unusable(reason) => return deployment.leave(path, reason),
         Kind::Rules(_) | Kind::Text { .. } | Kind::Other => return,
     };
     deployment.take(path, taken_for);
@@ -189,9 +189,9 @@ fn take_balancer(deployment: &mut Deployment, path: &Path, balancer: &Balancer) 
     let route = &deployment.facts.route;
     let is_other_route = route.known().is_some_and(|route| *route != Route::Program(balancer.program));
     if let Some(place) = route.place().filter(|_| is_other_route) {
-        let why =
+        let reason =
             format!("{place} shows another route; if clients do not use this one, list it under `reviewed`");
-        deployment.leave(path, &why);
+        deployment.leave(path, &reason);
     } else if deployment.balancer.as_ref().is_some_and(|taken| !crate::balancer::are_twins(taken, balancer)) {
         deployment.leave(
             path,
@@ -206,12 +206,13 @@ fn take_balancer(deployment: &mut Deployment, path: &Path, balancer: &Balancer) 
 /// A file with an error does not keep the others from being used.
 fn take_rules(deployment: &mut Deployment, mut sources: Vec<Source>) {
     if deployment.facts.monitoring.known().is_some_and(|monitoring| *monitoring != Monitoring::Rules) {
-        let why = "the sheet states other monitoring; write `monitoring: rules`, or list it under `reviewed`";
-        return sources.iter().for_each(|source| deployment.leave(&source.file, why));
+        let reason =
+            "the sheet states other monitoring; write `monitoring: rules`, or list it under `reviewed`";
+        return sources.iter().for_each(|source| deployment.leave(&source.file, reason));
     }
     sources.retain(|source| {
         let read = rules::read(vec![source.clone()]);
-        read.map_err(|why| deployment.leave(&source.file, &why.to_string())).is_ok()
+        read.map_err(|reason| deployment.leave(&source.file, &reason.to_string())).is_ok()
     });
     let paths: Vec<_> = sources.iter().map(|source| source.file.clone()).collect();
     match (!sources.is_empty()).then(|| rules::read(sources)) {
@@ -219,7 +220,7 @@ fn take_rules(deployment: &mut Deployment, mut sources: Vec<Source>) {
             deployment.rules = Some(rules);
             paths.iter().for_each(|path| deployment.take(path, FileRole::AlertRules));
         }
-        Some(Err(why)) => paths.iter().for_each(|path| deployment.leave(path, &why.to_string())),
+        Some(Err(reason)) => paths.iter().for_each(|path| deployment.leave(path, &reason.to_string())),
         None => {}
     }
 }

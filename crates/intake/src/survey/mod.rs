@@ -102,7 +102,7 @@ pub fn describe(path: &Path, text: &str) -> Option<vaultquake_model::error::Resu
     Some(match recognise::of_text(source, false) {
         Kind::Balancer(_) => Ok("the configuration of a load balancer"),
         Kind::Client(_) => Ok("the configuration of an Agent or a Proxy"),
-        Kind::Unusable(why) => Err(why.into()),
+        Kind::Unusable(reason) => Err(reason.into()),
         Kind::Text { source, .. } => {
             // What such a job runs may be in another file.
             let is_backup_job = text.contains("kind: CronJob")

@@ -36,7 +36,7 @@ pub fn seen(files: &[File]) -> String {
 
 fn error_in(file: &File) -> Option<String> {
     match &file.kind {
-        Kind::Unusable(why) => Some(why.clone()),
+        Kind::Unusable(reason) => Some(reason.clone()),
         Kind::Text { source, .. } if has_ending(&file.path, "json tfstate") => {
             let error = serde_json::from_str::<serde::de::IgnoredAny>(&source.text).err()?;
             Some(format!("line {} is not valid JSON", error.line()))

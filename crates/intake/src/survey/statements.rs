@@ -19,9 +19,9 @@ pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Resul
             cluster.doubt.is_none() && !text.is_uncertain && !named.contains(&normalised(&text.source.file))
         });
         if let Some(text) = replaced {
-            let why = "it has a configuration, and `config` names another; if that is the right one, list \
+            let reason = "it has a configuration, and `config` names another; if that is the right one, list \
                        this file under `reviewed`";
-            deployed.unread.push(UnreadFile { path: text.source.file.clone(), why: why.to_owned() });
+            deployed.unread.push(UnreadFile { path: text.source.file.clone(), why: reason.to_owned() });
         }
         let mut texts = Vec::new();
         for path in &stated.configuration_files {
@@ -62,11 +62,11 @@ fn corrections(stated: &Facts, found: &Facts) -> impl Iterator<Item = (SheetRow,
 pub fn contradicted(stated: &Facts, found: &Facts) -> Vec<UnreadFile> {
     let file = |(stated, found): (SheetRow, SheetRow)| {
         let place = found.place?;
-        let why = format!(
+        let reason = format!(
             "line {} gives `{}`, and {} states `{}`",
             place.line, found.statement?, stated.place?, stated.statement?
         );
-        Some(UnreadFile { path: place.file, why: why + UnreadFile::AFTER_A_CONTRADICTION })
+        Some(UnreadFile { path: place.file, why: reason + UnreadFile::AFTER_A_CONTRADICTION })
     };
     corrections(stated, found).filter_map(file).collect()
 }

@@ -25,20 +25,20 @@ pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
     };
     for named in paths {
         if !named.is_dir() && !named.is_file() {
-            let why = if named.exists() {
+            let reason = if named.exists() {
                 "this is a pipe or a device; save its content to a file and name that"
             } else {
                 "there is no such file or folder; check the spelling"
             };
-            return Err(InputError::new(Path::new(&shown(named)), why));
+            return Err(InputError::new(Path::new(&shown(named)), reason));
         }
         let mut pending = vec![named.clone()];
         while let Some(path) = pending.pop() {
             visited += 1;
             if visited > FILES_MAX {
-                let why =
+                let reason =
                     format!("there are more than {FILES_MAX} files; name only the folders of the deployment");
-                return Err(InputError::new(named, why));
+                return Err(InputError::new(named, reason));
             }
             if path.is_file() {
                 if seen.insert(std::path::absolute(&path).unwrap_or_else(|_| path.clone())) {

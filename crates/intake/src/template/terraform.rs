@@ -24,7 +24,7 @@ pub(crate) fn filled(source: &Source, rendered: &Value) -> ServerText {
     let file = source.file.display();
     result
         .assumptions
-        .extend(rendered.doubt.iter().map(|why| format!("{file} may give another text: {why}.")));
+        .extend(rendered.doubt.iter().map(|reason| format!("{file} may give another text: {reason}.")));
     fill(&result.source.text.replace(UNKNOWN, &GAP.to_string()), &mut result);
     result
 }

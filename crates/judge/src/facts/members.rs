@@ -76,8 +76,11 @@ impl<'a> Facts<'a> {
         let have_stopped =
             || writes().next().is_some() && !writes().any(|op| op.is_ok() && op.done_ms() < until_ms);
         (had_it && are_few_away && have_stopped()).then(|| {
-            let why = are_dead(&dead).map(|dead| format!(" ({dead})")).unwrap_or_default();
-            format!("{} {} cost the quorum: {left} of {all} voters were left{why}", fault.kind, fault.target)
+            let reason = are_dead(&dead).map(|dead| format!(" ({dead})")).unwrap_or_default();
+            format!(
+                "{} {} cost the quorum: {left} of {all} voters were left{reason}",
+                fault.kind, fault.target
+            )
         })
     }
 

@@ -218,13 +218,13 @@ fn not_measured(info: &RunInfo, samples: &Samples, series: &[GrowthSeries]) -> V
         let no_metrics = own().rev().find_map(|usage| usage.no_metrics.as_deref());
         let mut missing: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for gauge in Gauge::ALL.into_iter().filter(|gauge| !is_measured(series, *gauge, node)) {
-            let why = match gauge {
+            let reason = match gauge {
                 _ if own().next().is_none() => "there is no sample",
                 Gauge::Leases if !own().any(|usage| usage.role == Role::Active) => continue,
                 Gauge::Store | Gauge::RaftLog => "no Raft storage is visible on this machine",
                 _ => no_metrics.unwrap_or("sys/metrics has no such metric"),
             };
-            missing.entry(why).or_default().push(gauge.words());
+            missing.entry(reason).or_default().push(gauge.words());
         }
         for what in missing {
             found.entry(what).or_default().push(node.as_str());
@@ -232,7 +232,7 @@ fn not_measured(info: &RunInfo, samples: &Samples, series: &[GrowthSeries]) -> V
     }
     let sentences = found.into_iter();
     sentences
-        .map(|((why, gauges), nodes)| format!("{} of {}: {why}", gauges.join(", "), nodes.join(", ")))
+        .map(|((reason, gauges), nodes)| format!("{} of {}: {reason}", gauges.join(", "), nodes.join(", ")))
         .collect()
 }
 

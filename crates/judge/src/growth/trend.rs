@@ -125,12 +125,12 @@ impl Judge<'_> {
         }
         let reaches = self.reaches(&limit_words, &shape, left_ms);
         match self.explanation(stretch, &shape) {
-            Some(why) if gauge == Gauge::Store => judged(
+            Some(reason) if gauge == Gauge::Store => judged(
                 Trend::FromLoad,
-                format!("{grows} {why}; at this rate it reaches {reaches}"),
+                format!("{grows} {reason}; at this rate it reaches {reaches}"),
                 Some(left_ms),
             ),
-            Some(why) => judged(Trend::FromLoad, format!("{grows} {why}"), None),
+            Some(reason) => judged(Trend::FromLoad, format!("{grows} {reason}"), None),
             None if shape.kind == Kind::Steady
                 && left_ms <= HORIZON_MS
                 && !from_load::has_ramp(self.info) =>
@@ -153,7 +153,7 @@ impl Judge<'_> {
         match stretch.gauge {
             Gauge::Memory => {
                 let (cache, full_ms) = from_load::cache(info, after_ms);
-                let why = if lease_slope * LEASE_BYTES > cache {
+                let reason = if lease_slope * LEASE_BYTES > cache {
                     "while the leases grow, which can hide a leak".to_owned()
                 } else {
                     format!(
@@ -161,7 +161,7 @@ impl Judge<'_> {
                         span(full_ms)
                     )
                 };
-                (shape.slope <= cache + lease_slope * LEASE_BYTES).then_some(why)
+                (shape.slope <= cache + lease_slope * LEASE_BYTES).then_some(reason)
             }
             Gauge::Store if lease_slope > 0.0 || from_load::adds_data(info, after_ms) => {
                 Some("because the load adds data".to_owned())

@@ -172,10 +172,10 @@ mod tests {
         (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
     }
 
-    fn fails(operations: Vec<Operation>, why: &str) {
+    fn fails(operations: Vec<Operation>, reason: &str) {
         let (verdict, found) = verdict(operations);
         assert_eq!((verdict, found.violations.len()), (Verdict::Fail, 1));
-        assert!(found.violations[0].summary.contains(why), "{}", found.violations[0].summary);
+        assert!(found.violations[0].summary.contains(reason), "{}", found.violations[0].summary);
     }
 
     #[test]

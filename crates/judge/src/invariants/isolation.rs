@@ -250,10 +250,10 @@ mod tests {
         }
     }
 
-    fn fails(response: impl Fn(Probe, &str, f64) -> Option<u16>, why: &str) {
+    fn fails(response: impl Fn(Probe, &str, f64) -> Option<u16>, reason: &str) {
         let (failed, found) = verdict(check, &run(response));
         assert_eq!(failed, Verdict::Fail);
-        assert_eq!(found.violations[0].summary, why);
+        assert_eq!(found.violations[0].summary, reason);
     }
 
     #[test]

@@ -97,8 +97,8 @@ impl Checked {
         Self { checked, coverage, note, violations }
     }
 
-    fn undecided(why: impl Into<String>) -> Self {
-        Self { checked: 0, coverage: Verdict::Inconclusive, note: why.into(), violations: Vec::new() }
+    fn undecided(reason: impl Into<String>) -> Self {
+        Self { checked: 0, coverage: Verdict::Inconclusive, note: reason.into(), violations: Vec::new() }
     }
 
     /// Adds remarks that do not change the verdict.

@@ -37,9 +37,9 @@ pub fn check(facts: &Facts) -> Checked {
             for op in all.within(0.0, until_ms).filter(on_its_way) {
                 checked += 1;
                 if !op.is_served {
-                    let why = op.error.map_or("no answer", |error| error.name());
+                    let reason = op.error.map_or("no answer", |error| error.name());
                     let summary =
-                        format!("{node} did not serve {} while it got another certificate: {why}", op.op);
+                        format!("{node} did not serve {} while it got another certificate: {reason}", op.op);
                     violations.push(violation(
                         Code::FailedDuringRenewal,
                         summary,

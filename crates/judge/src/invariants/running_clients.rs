@@ -46,9 +46,9 @@ pub(super) fn check(facts: &Facts) -> Checked {
         violations.extend(repeats(&seen));
         if let Some((_, found)) = failure(&seen, within_ms) {
             violations.push(found);
-        } else if let Some(why) = seen.unwatched {
+        } else if let Some(reason) = seen.unwatched {
             coverage = Verdict::Inconclusive;
-            notes.push(format!("{id} could not be watched to the end: {why}"));
+            notes.push(format!("{id} could not be watched to the end: {reason}"));
         } else if is_waiting {
             coverage = Verdict::Inconclusive;
             notes.push(format!(
@@ -185,8 +185,8 @@ mod tests {
             let mut run = client_run(|second| second < 10, true);
             run.info.scenario.deployment.client_path.clients[0].setup.restart = true;
             run.journal.push(Entry { t_ms: 11e3, event: Event::Client { client: "app".into(), seen } });
-            let (verdict, why) = judged(run, 10);
-            assert!(verdict == Verdict::Fail && why.contains(words), "{why}");
+            let (verdict, reason) = judged(run, 10);
+            assert!(verdict == Verdict::Fail && reason.contains(words), "{reason}");
         }
     }
 
@@ -201,11 +201,11 @@ mod tests {
 
     #[test]
     fn a_client_that_came_back_only_for_a_while_fails() {
-        let (verdict, why) =
+        let (verdict, reason) =
             judged(client_run(|second| second < 10 || (20..25).contains(&second), false), 10);
         assert!(
-            verdict == Verdict::Fail && why.contains("for 16 s, and its token is no longer valid"),
-            "{why}"
+            verdict == Verdict::Fail && reason.contains("for 16 s, and its token is no longer valid"),
+            "{reason}"
         );
         assert_eq!(judged(client_run(|_| false, true), 10).0, Verdict::Fail);
     }
@@ -215,15 +215,18 @@ mod tests {
         let mut run = client_run(|_| true, true);
         let seen = ClientSeen::Exited { how: "exit code 0".into(), errors: String::new() };
         run.journal.push(Entry { t_ms: 39_900.0, event: Event::Client { client: "app".into(), seen } });
-        let (verdict, why) = judged(run, 10);
-        assert!(verdict == Verdict::Fail && why.starts_with("app ended with exit code 0"), "{why}");
+        let (verdict, reason) = judged(run, 10);
+        assert!(verdict == Verdict::Fail && reason.starts_with("app ended with exit code 0"), "{reason}");
     }
 
     #[test]
     fn a_new_pod_must_get_its_secret_unless_kubernetes_kept_it_from_running() {
-        let (verdict, why) = judged(with_pods(&[Start::Unserved(13.0)]), 10);
-        assert!(verdict == Verdict::Fail && why.contains("during f1 has no secret after 26 s"), "{why}");
-        assert!(why.ends_with("\"Vault is sealed\" and is private/clients/app/log-1"), "{why}");
+        let (verdict, reason) = judged(with_pods(&[Start::Unserved(13.0)]), 10);
+        assert!(
+            verdict == Verdict::Fail && reason.contains("during f1 has no secret after 26 s"),
+            "{reason}"
+        );
+        assert!(reason.ends_with("\"Vault is sealed\" and is private/clients/app/log-1"), "{reason}");
         assert_eq!(judged(with_pods(&[Start::Unserved(13.0)]), 60).0, Verdict::Inconclusive);
         assert_eq!(judged(with_pods(&[Start::Refused, Start::Evicted(13.0)]), 10).0, Verdict::Pass);
     }

@@ -76,8 +76,8 @@ pub fn check(facts: &Facts) -> Checked {
             } else {
                 facts.faults.iter().find(|fault| fault.is_felt_in(from_ms, wrong.t_ms))
             };
-            if let Some(why) = &wrong.unanswered {
-                doubts.push(format!("{} did not answer at {:.1} s: {why}", wrong.node, wrong.t_ms / 1e3));
+            if let Some(reason) = &wrong.unanswered {
+                doubts.push(format!("{} did not answer at {:.1} s: {reason}", wrong.node, wrong.t_ms / 1e3));
             } else if let Some(fault) = fault {
                 doubts.push(format!("{}; the fault {} was active", words(defect, wrong), fault.id));
             } else {

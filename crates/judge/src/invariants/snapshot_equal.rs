@@ -346,12 +346,12 @@ mod tests {
     fn of_kv_version_1_only_the_newest_values_are_compared() {
         let (passed, found) = verdict(&of_values(run(|op| until(op, 3e3))));
         assert_eq!((passed, found.checked), (Verdict::Pass, KEYS), "{:?}", found.violations);
-        for (until_ms, why) in
+        for (until_ms, reason) in
             [(2_800.0, "but is not in it"), (3_400.0, "holds a value that was written after it")]
         {
             let (failed, found) = verdict(&of_values(run(|op| until(op, until_ms))));
             assert_eq!(failed, Verdict::Fail);
-            assert!(found.violations[0].summary.contains(why), "{}", found.violations[0].summary);
+            assert!(found.violations[0].summary.contains(reason), "{}", found.violations[0].summary);
         }
     }
 

@@ -176,7 +176,7 @@ fn responses_by_node<'f>(facts: &'f Facts) -> Responses<'f> {
                 nodes.entry(node).or_default().digests.extend(plaintexts);
             }
             Event::DecryptionRefused { node, refused } => {
-                let refused = refused.iter().map(|(number, why)| (*number, why.as_str()));
+                let refused = refused.iter().map(|(number, reason)| (*number, reason.as_str()));
                 nodes.entry(node).or_default().refused.extend(refused);
             }
             Event::DecryptionDone { node, key_version, .. } => {
@@ -239,16 +239,16 @@ impl<'f> Found<'f> {
                     });
                     self.wrong.push(order, Wrong { last_line: Some(format!("digest {digest}")), ..wrong });
                 }
-            } else if let Some(why) = responses.refused.get(&made.number) {
+            } else if let Some(reason) = responses.refused.get(&made.number) {
                 self.checked += 1;
-                refusing.entry(why).or_default().push(node.as_str());
+                refusing.entry(reason).or_default().push(node.as_str());
             } else {
                 self.unfinished.insert(node);
             }
         }
-        for (why, nodes) in refusing {
+        for (reason, nodes) in refusing {
             let summary =
-                |what| format!("{what} was acknowledged and is rejected by {}: {why}", nodes.join(", "));
+                |what| format!("{what} was acknowledged and is rejected by {}: {reason}", nodes.join(", "));
             self.wrong.push(order, made.wrong(Code::CiphertextRejected, None, summary));
         }
     }

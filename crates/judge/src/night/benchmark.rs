@@ -113,14 +113,14 @@ fn compare_with(
     let calm = item.decided().filter(|run| took_turns || !run.is_overloaded);
     let calm_ms: Vec<_> = calm.filter_map(|run| value_ms(metric, run)).collect();
     let (outcome, remark) = if baseline_ms.len() < BASELINE_RUNS_MIN {
-        let why = match (&night.evidence.against, metric) {
+        let reason = match (&night.evidence.against, metric) {
             (Some(_), _) => "too few runs with the earlier files gave a result",
             (None, Outage | Rerouting) => "there is no baseline yet",
             (None, ReadLatency) => {
                 night.evidence.why_no_baseline.as_deref().unwrap_or("only `fail_on: news` compares it")
             }
         };
-        (BenchmarkOutcome::NoBaseline, why)
+        (BenchmarkOutcome::NoBaseline, reason)
     } else if !exceeds(metric, &tonight_ms, &baseline_ms) {
         if metric == ReadLatency && may_hide_slower_reads(&tonight_ms, &baseline_ms) {
             (BenchmarkOutcome::Undecided, "the runs vary so much that 30 % more could hide in them")

@@ -18,19 +18,19 @@ pub fn init(facts: &Facts, bound: Bound) -> Judged {
         _ => None,
     });
     let Some((took_ms, reused_state)) = ready else {
-        let why = if facts.run.info.backend_kind().owns_nodes() {
+        let reason = if facts.run.info.backend_kind().owns_nodes() {
             "the cluster never had all its voters"
         } else {
             "the cluster was started before this run"
         };
-        return Measurement::unknown(why).into();
+        return Measurement::unknown(reason).into();
     };
     let Some(unit) = ms_in(bound.unit, 1.0) else { return not_a_time(&bound) };
     let figure = Measurement::polled(&bound, took_ms * unit, VOTERS_POLL_MS * unit);
     if reused_state {
         let by = if facts.run.info.scenario.deployment.fill.is_some() { "`fill`" } else { "--reuse" };
-        let why = format!("the first node started with saved storage ({by}), so nothing was initialised");
-        return figure.doubted(why).into();
+        let reason = format!("the first node started with saved storage ({by}), so nothing was initialised");
+        return figure.doubted(reason).into();
     }
     if facts.events().any(|(_, event)| *event == Event::StartedQuickly) {
         return figure

@@ -73,8 +73,8 @@ pub fn credentials_ttl(facts: &Facts, bound: Bound) -> Judged {
     }
     let scenario = &facts.run.info.scenario;
     if let (Some(tested), Some((_, engine))) = (scenario.lease_ttl, scenario.blueprint.database()) {
-        let why = format!("documented TTL {}, tested with {tested}: see lease-expiry", engine.default_ttl);
-        return Measurement::unknown(why).into();
+        let reason = format!("documented TTL {}, tested with {tested}: see lease-expiry", engine.default_ttl);
+        return Measurement::unknown(reason).into();
     }
     let given = facts.read_operations(|kind| kind == Workload::DatabaseCreds).filter(|op| op.is_ok());
     let granted = |op: &Operation| {

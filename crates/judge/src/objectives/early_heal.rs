@@ -92,12 +92,12 @@ pub fn needs_the_end(figure: &Measurement, bound: &Bound) -> bool {
 pub fn cut_short(figure: Measurement, bound: &Bound, early_heal: Option<Heal>) -> Measurement {
     let Some(heal) = early_heal.filter(|_| needs_the_end(&figure, bound)) else { return figure };
     let heals_on_failover = heal.facts.run.info.scenario.timeline.iter().any(|step| step.heal_on_failover);
-    let why = format!(
+    let reason = format!(
         "requests worked again only after the heal at {:.1} s, which shows no failover; raise `heal_after`{}",
         (heal.requested_ms - heal.applied_ms) / 1e3,
         if heals_on_failover { " and remove `heal_on_failover`" } else { "" }
     );
-    Measurement { verdict: Verdict::Inconclusive, ..figure }.noted(&why)
+    Measurement { verdict: Verdict::Inconclusive, ..figure }.noted(&reason)
 }
 
 /// The same for an outage that lasted until a follower was back. The cluster served meanwhile, so the route

@@ -164,8 +164,8 @@ pub fn rpo(writes: &LostWrites, bound: Bound) -> Judged {
         // seconds.
         _ if *lost == 0 => Measurement { samples, ..Measurement::exact(&bound, 0.0) },
         _ => {
-            let why = format!("{lost} acknowledged writes are lost");
-            Measurement { samples, verdict: Verdict::Fail, ..Measurement::unknown(why) }
+            let reason = format!("{lost} acknowledged writes are lost");
+            Measurement { samples, verdict: Verdict::Fail, ..Measurement::unknown(reason) }
         }
     };
     figure.into()
@@ -193,7 +193,9 @@ pub fn recovery(facts: &Facts, redundancy: &Redundancy, bound: Bound) -> Measure
     }
     let Some(over_ms) = facts.recovers_from_ms() else {
         return match facts.removal_before_heal() {
-            Some(why) => Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(why) },
+            Some(reason) => {
+                Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(reason) }
+            }
             None => Measurement::unknown("a fault was not healed, so the cluster could not recover"),
         };
     };
@@ -202,8 +204,9 @@ pub fn recovery(facts: &Facts, redundancy: &Redundancy, bound: Bound) -> Measure
         let watched_s = (until_ms - over_ms) / 1e3;
         let standbys = facts.roles.iter().filter(|track| track.at(until_ms) == Some(Role::Standby)).count();
         if standbys == facts.running_at_end().len() && !bound.holds(watched_s) {
-            let why = format!("every node was a standby, and none led {watched_s:.1} s after the last fault");
-            return Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(why) };
+            let reason =
+                format!("every node was a standby, and none led {watched_s:.1} s after the last fault");
+            return Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(reason) };
         }
         return Measurement::unknown("there is no data from autopilot after the last fault was over");
     }
@@ -224,16 +227,17 @@ pub fn recovery(facts: &Facts, redundancy: &Redundancy, bound: Bound) -> Measure
             let last = if facts.run.info.scenario.changes_members() { "timeline" } else { "heal" };
             let ended = format!("when monitoring ended, {watched_s:.1} s after the {last}");
             // Lost again without a fault, which is not the same as a recovery that takes too long.
-            let why = match redundancy.first_full_ms(over_ms, until_ms) {
+            let reason = match redundancy.first_full_ms(over_ms, until_ms) {
                 Some(full_ms) => format!(
                     "every voter was healthy {:.1} s after the {last}, but not {ended}",
                     (full_ms - over_ms) / 1e3
                 ),
                 None => format!("not every voter was healthy {ended}"),
             };
-            let why = facts.describe_removed_members().unwrap_or(why);
-            let why = facts.describe_voters().map_or(why.clone(), |voters| format!("{why}: {voters}"));
-            Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
+            let reason = facts.describe_removed_members().unwrap_or(reason);
+            let reason =
+                facts.describe_voters().map_or(reason.clone(), |voters| format!("{reason}: {voters}"));
+            Measurement { samples: 1, verdict, ..Measurement::unknown(reason) }
         }
     }
 }

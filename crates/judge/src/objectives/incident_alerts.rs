@@ -87,8 +87,8 @@ impl<'c, 'f> Case<'c, 'f> {
             .filter(|(rule, it)| concerns(facts, incident, rule, it.instance));
         for alert @ (rule, it) in alerts {
             if rule.held_before(it, onset_ms) {
-                let why = "was pending since the setup; make `steady` longer";
-                case.doubtful.extend(case.is_own(it).then_some((alert, why)));
+                let reason = "was pending since the setup; make `steady` longer";
+                case.doubtful.extend(case.is_own(it).then_some((alert, reason)));
             } else if !case.is_own(it) && it.firing_ms.is_some_and(|t_ms| t_ms < cause_ms) {
                 case.doubtful
                     .push((alert, "still fired for an earlier fault; leave more time between the faults"));
@@ -117,12 +117,12 @@ impl<'c, 'f> Case<'c, 'f> {
         let reports: Vec<_> = self.reports().collect();
         let certain = if reports.is_empty() { self.unreported() } else { self.lasted(reports.clone()) };
         let doubtful = || self.doubtful.iter().filter(|((rule, it), _)| self.is_in_time(rule, it));
-        let Some(((rule, it), why)) = doubtful().next().filter(|_| certain.0 != Verdict::Pass) else {
+        let Some(((rule, it), reason)) = doubtful().next().filter(|_| certain.0 != Verdict::Pass) else {
             return certain;
         };
         // A silence that remains even with the doubtful alerts is certain.
         match self.lasted(reports.into_iter().chain(doubtful().map(|(alert, _)| *alert)).collect()) {
-            (Verdict::Pass, _) => (Verdict::Inconclusive, format!("{} {why}", rule.name_for(it.instance))),
+            (Verdict::Pass, _) => (Verdict::Inconclusive, format!("{} {reason}", rule.name_for(it.instance))),
             silence => silence,
         }
     }
@@ -174,8 +174,11 @@ impl<'c, 'f> Case<'c, 'f> {
         let pending = if self.reactions.is_empty() { ", and no rule went pending" } else { "" };
         let noticed_ms = self.incident.length_ms() - NOTICE_MS;
         if noticed_ms < first.loaded.wait_ms && self.incident.has_ended {
-            let why = format!("{}, and Prometheus needs up to {}", waits(first), seconds(NOTICE_MS));
-            return (Verdict::Pass, format!("it paged nobody{pending}, but was too short for a rule: {why}"));
+            let reason = format!("{}, and Prometheus needs up to {}", waits(first), seconds(NOTICE_MS));
+            return (
+                Verdict::Pass,
+                format!("it paged nobody{pending}, but was too short for a rule: {reason}"),
+            );
         }
         if noticed_ms < first.loaded.wait_ms {
             return (
@@ -184,8 +187,11 @@ impl<'c, 'f> Case<'c, 'f> {
             );
         }
         if noticed_ms < surest.slowest_ms() {
-            let why = format!("{} and looks back {}", waits(surest), seconds(surest.lookback_ms));
-            return (Verdict::Inconclusive, format!("it paged nobody, but may have been too short: {why}"));
+            let reason = format!("{} and looks back {}", waits(surest), seconds(surest.lookback_ms));
+            return (
+                Verdict::Inconclusive,
+                format!("it paged nobody, but may have been too short: {reason}"),
+            );
         }
         if let Some(rule) =
             self.rules.iter().find(|rule| rule.lacks_foreign_data() && rule.loaded.wait_ms <= noticed_ms)

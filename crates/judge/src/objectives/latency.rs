@@ -66,9 +66,9 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
         }
         let all = requests.counts_within(span.start_ms, span.end_ms).all;
         if figure.verdict == Verdict::Pass && phase == Phase::Steady && all > 2 * figure.samples {
-            let why =
+            let reason =
                 format!("{} of {all} requests failed at once and have no latency", all - figure.samples);
-            figure = figure.doubted(why);
+            figure = figure.doubted(reason);
         }
         let of_step = |step: &StepSpan| {
             let ops = requests.unsorted_within(step.start_ms, step.end_ms);
@@ -100,8 +100,8 @@ fn percentile<I: Iterator<Item = u64>>(
     let samples = latencies.count();
     if samples < OPERATIONS_MIN {
         let phase = span.phase.name();
-        let why = format!("{samples} requests in the {phase} phase; at least {OPERATIONS_MIN} are needed");
-        return Measurement { samples, ..Measurement::unknown(why) };
+        let reason = format!("{samples} requests in the {phase} phase; at least {OPERATIONS_MIN} are needed");
+        return Measurement { samples, ..Measurement::unknown(reason) };
     }
     let in_unit = |us: u64| ms_in(bound.unit, us as f64 / 1e3).unwrap_or(f64::NAN);
     let measured = Some(in_unit(latencies.quantile_us(quantile)));

@@ -16,8 +16,14 @@ pub struct Measurement {
 
 impl Measurement {
     /// A metric without a measurement.
-    pub fn unknown(why: impl Into<String>) -> Self {
-        Self { measured: None, interval: None, samples: 0, verdict: Verdict::Inconclusive, note: why.into() }
+    pub fn unknown(reason: impl Into<String>) -> Self {
+        Self {
+            measured: None,
+            interval: None,
+            samples: 0,
+            verdict: Verdict::Inconclusive,
+            note: reason.into(),
+        }
     }
 
     /// A single event whose time is exactly known.
@@ -40,8 +46,8 @@ impl Measurement {
     }
 
     /// Keeps the value and makes the verdict inconclusive.
-    pub fn doubted(self, why: String) -> Self {
-        Self { verdict: Verdict::Inconclusive, note: why, ..self }
+    pub fn doubted(self, reason: String) -> Self {
+        Self { verdict: Verdict::Inconclusive, note: reason, ..self }
     }
 
     /// Adds to the note.
@@ -73,9 +79,9 @@ impl From<Measurement> for Judged {
 
 impl Judged {
     /// Keeps the values and makes the verdicts inconclusive, also those of the parts.
-    pub fn doubted(mut self, why: String) -> Self {
+    pub fn doubted(mut self, reason: String) -> Self {
         self.breakdown.iter_mut().for_each(|part| part.verdict = Verdict::Inconclusive);
-        Self { figure: self.figure.doubted(why), ..self }
+        Self { figure: self.figure.doubted(reason), ..self }
     }
 
     /// The worst part gives the row its value, by verdict and then by value. Unless the row simply passes,

@@ -29,8 +29,8 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
                 figure.note += &format!("; before the faults a pod waited {:.1} s", usual_ms / 1e3);
             }
             if usual.as_ref().is_some_and(|usual| usual.verdict == Verdict::Fail) {
-                let why = format!("{}, which already misses the limit", figure.note);
-                figure = figure.doubted(why);
+                let reason = format!("{}, which already misses the limit", figure.note);
+                figure = figure.doubted(reason);
             }
             parts.push((format!("{} during {}", seen.client, fault.id), figure));
         }
@@ -42,13 +42,13 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
 
 fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Measurement {
     let lost =
-        |pod: &&PodStart<'_>| if let PodEnd::Lost(why) = pod.end { Some(why.to_owned()) } else { None };
+        |pod: &&PodStart<'_>| if let PodEnd::Lost(reason) = pod.end { Some(reason.to_owned()) } else { None };
     let lost: Vec<String> = pods.iter().filter_map(lost).collect();
     let waits: Vec<_> =
         pods.iter().filter_map(|pod| Some((*pod, pod.started_ms()?, pod.waited_ms()?))).collect();
     let Some(&(slowest, started_ms, waited_ms)) = waits.iter().max_by(|a, b| a.2.total_cmp(&b.2)) else {
-        let why = lost.first().map(|why| format!(": {why}")).unwrap_or_default();
-        return Measurement::unknown(format!("no pod was seen to start{why}"));
+        let reason = lost.first().map(|reason| format!(": {reason}")).unwrap_or_default();
+        return Measurement::unknown(format!("no pod was seen to start{reason}"));
     };
     let served = pods.iter().filter(|pod| pod.served_ms().is_some()).count();
     let gap_ms = longest_gap_ms(fault, pods);
@@ -58,8 +58,8 @@ fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Me
         (started_ms - fault.requested_ms).max(0.0) / 1e3,
         wait_words(slowest, waited_ms)
     );
-    if let Some(why) = lost.first() {
-        note += &format!("; {} could not be measured ({why})", counted(lost.len() as u64, "more pod"));
+    if let Some(reason) = lost.first() {
+        note += &format!("; {} could not be measured ({reason})", counted(lost.len() as u64, "more pod"));
     }
     let interval = [waited_ms * unit, waited_ms.max(gap_ms) * unit];
     let healed_ms = fault.healed_ms().filter(|_| !fault.kind.is_one_shot());
@@ -77,7 +77,7 @@ fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Me
         }
     };
     let (verdict, note) = match doubt {
-        Some(why) => (Verdict::Inconclusive, format!("{why}; {note}")),
+        Some(reason) => (Verdict::Inconclusive, format!("{reason}; {note}")),
         None => (verdict_of(bound, interval), note),
     };
     Measurement {
@@ -143,14 +143,14 @@ mod tests {
 
     #[test]
     fn what_kubernetes_did_is_neither_a_failure_nor_a_pass() {
-        for (starts, why) in [
+        for (starts, reason) in [
             (&[][..], "no pod was seen to start"),
             (&[Start::Refused], "no pod was seen to start: exceeded quota"),
             (&[Start::Served(22.5, 0.5)], "no pod started before the fault was healed"),
             (&[Start::Evicted(13.0), Start::Served(18.0, 0.5)], "not every pod was watched"),
         ] {
             let (verdict, _, note) = judged(starts, "< 1 h");
-            assert!(verdict == Verdict::Inconclusive && note.contains(why), "{note}");
+            assert!(verdict == Verdict::Inconclusive && note.contains(reason), "{note}");
         }
     }
 

@@ -41,10 +41,10 @@ impl Unended {
 /// Takes the pass from a figure that is only a lower limit.
 pub fn unless_unended(figure: Measurement, bound: &Bound, unended: Option<Unended>) -> Measurement {
     match unended {
-        Some(Unended::Miss(why)) if !bound.holds(f64::INFINITY) => {
-            Measurement { verdict: Verdict::Fail, interval: None, note: why, ..figure }
+        Some(Unended::Miss(reason)) if !bound.holds(f64::INFINITY) => {
+            Measurement { verdict: Verdict::Fail, interval: None, note: reason, ..figure }
         }
-        Some(Unended::Doubt(why)) if needs_the_end(&figure, bound) => figure.doubted(why),
+        Some(Unended::Doubt(reason)) if needs_the_end(&figure, bound) => figure.doubted(reason),
         _ => figure,
     }
 }

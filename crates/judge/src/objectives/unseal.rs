@@ -22,9 +22,9 @@ pub fn auto(facts: &Facts, bound: Bound) -> Judged {
     if !scenario.blueprint.seal.kind.opens_itself()
         && !scenario.timeline.iter().any(Step::migrates_to_auto_unseal)
     {
-        let why = "the run used a Shamir seal, which needs a manual unseal, here sent by Vaultquake; `seal: \
+        let reason = "the run used a Shamir seal, which needs a manual unseal, here sent by Vaultquake; `seal: \
                    transit` tests this";
-        return Measurement::unknown(why).into();
+        return Measurement::unknown(reason).into();
     }
     let returns: Vec<NodeRestart> =
         facts.events().filter_map(|(at_ms, event)| restart(at_ms, event)).collect();
@@ -33,8 +33,8 @@ pub fn auto(facts: &Facts, bound: Bound) -> Judged {
     judged.figure.samples = returns.len() as u64;
     let expected: usize = facts.faults.iter().filter(|fault| takes_down(fault)).map(|f| f.nodes.len()).sum();
     if returns.len() < expected && judged.figure.verdict == Verdict::Pass {
-        let why = format!("{} of {expected} nodes that were down were seen to come back", returns.len());
-        judged.figure = judged.figure.doubted(why);
+        let reason = format!("{} of {expected} nodes that were down were seen to come back", returns.len());
+        judged.figure = judged.figure.doubted(reason);
     }
     let notes = returns.iter().filter_map(|back| way_back(back, facts));
     judged.figure.note = sentences([judged.figure.note].into_iter().chain(notes));

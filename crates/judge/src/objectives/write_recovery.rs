@@ -85,8 +85,8 @@ fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
     let then = failover.phases_ms.first_write.map_or("no write was acknowledged again".to_owned(), |ms| {
         format!("writes worked again only after the heal, {:.1} s after the fault", ms / 1e3)
     });
-    let why = format!("{lost}. No node could take over, and {then}");
-    Some(Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(why) })
+    let reason = format!("{lost}. No node could take over, and {then}");
+    Some(Measurement { samples: 1, verdict: Verdict::Fail, ..Measurement::unknown(reason) })
 }
 
 /// Whether a fault left no node that could take over, or the writes of a route failed until its heal. Such a
@@ -140,11 +140,11 @@ fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
     let last_failure_ms = (last_failure_ms - served_ms - interlude_ms).max(0.0);
     let Some(first_ms) = first_write_ms.map(|ms| ms - served_ms - interlude_ms) else {
         let verdict = if bound.holds(last_failure_ms * unit) { Verdict::Inconclusive } else { Verdict::Fail };
-        let why = format!(
+        let reason = format!(
             "no write was acknowledged in the end: they still failed after {:.1} s",
             last_failure_ms / 1e3
         );
-        return Measurement { samples: 1, verdict, ..Measurement::unknown(why) };
+        return Measurement { samples: 1, verdict, ..Measurement::unknown(reason) };
     };
     let doubt = format!("known only to {:.0} ms; write at a higher rate", first_ms - last_failure_ms);
     let figure =
@@ -171,9 +171,9 @@ fn between(bound: &Bound, measured_ms: f64, ends_ms: [f64; 2], unit: f64, doubt:
 fn never_again(facts: &Facts, bound: &Bound, failover: &Failover, served_ms: f64, unit: f64) -> Measurement {
     let applied_ms = facts.fault_of(failover).and_then(FaultFact::applied_ms).unwrap_or(facts.load_end_ms);
     let waited_ms = (facts.load_end_ms - applied_ms - served_ms).max(0.0);
-    let why = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
+    let reason = format!("no survivor acknowledged a write in the {:.1} s that followed", waited_ms / 1e3);
     let writes = facts.history().writes().within(applied_ms.next_up(), f64::INFINITY).next().is_some();
     let verdict =
         if writes && !bound.holds(waited_ms * unit) { Verdict::Fail } else { Verdict::Inconclusive };
-    Measurement { samples: 1, verdict, ..Measurement::unknown(why) }
+    Measurement { samples: 1, verdict, ..Measurement::unknown(reason) }
 }

@@ -24,9 +24,9 @@ mod tests {
     #[test]
     fn a_panic_becomes_words() {
         assert_eq!(guarded(|| 7).unwrap(), 7);
-        let why = guarded(|| "seven".parse::<u8>().expect("a number")).unwrap_err().to_string();
-        assert!(why.contains("defect in Vaultquake") && why.contains("a number"), "{why}");
-        let why = guarded(|| assert_eq!(1 + 1, 3, "sum {}", 4)).unwrap_err().to_string();
-        assert!(why.contains("sum 4"), "{why}");
+        let reason = guarded(|| "seven".parse::<u8>().expect("a number")).unwrap_err().to_string();
+        assert!(reason.contains("defect in Vaultquake") && reason.contains("a number"), "{reason}");
+        let reason = guarded(|| assert_eq!(1 + 1, 3, "sum {}", 4)).unwrap_err().to_string();
+        assert!(reason.contains("sum 4"), "{reason}");
     }
 }

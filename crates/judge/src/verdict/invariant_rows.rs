@@ -169,10 +169,10 @@ impl InvariantRows {
         row.gating = is_required || worst != Verdict::Pass || uncut.counted > 0 && !is_all_natural;
         if row.gating {
             observations.push(Observation::judged(&row.id, uncut.rest));
-            if let Some(why) = why_undecided
+            if let Some(reason) = why_undecided
                 && worst.max(uncut.rest) == Verdict::Inconclusive
             {
-                undecide(&mut row.verdict, &mut row.note, &why);
+                undecide(&mut row.verdict, &mut row.note, &reason);
             }
             row.verdict = worst.max(uncut.rest);
         }

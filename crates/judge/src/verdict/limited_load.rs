@@ -15,12 +15,14 @@ const ADMITTED_MIN: usize = 3;
 pub(super) fn rows(facts: &Facts) -> Vec<ObjectiveRow> {
     let requests = facts.of_loads(|_| true);
     let refused = requests.count(|op| op.is_refused_by_quota() && !op.is_served);
-    let cut_off = |why| requests.count(|op| op.cut_off == Some(why) && !op.is_served);
+    let cut_off = |reason| requests.count(|op| op.cut_off == Some(reason) && !op.is_served);
     let silent = cut_off(CutOff::NodeSilent);
     let in_use = cut_off(CutOff::AllInUse);
     let causes = [(silent, "their node responded to nothing"), (in_use, "every connection was in use")];
-    let causes =
-        causes.iter().filter(|(count, _)| *count > 0).map(|(count, why)| format!("{count} while {why}"));
+    let causes = causes
+        .iter()
+        .filter(|(count, _)| *count > 0)
+        .map(|(count, reason)| format!("{count} while {reason}"));
     let waited = format!(
         "Vaultquake limits its connections, so requests waited until their deadline and were never sent: {}",
         causes.collect::<Vec<_>>().join(", ")

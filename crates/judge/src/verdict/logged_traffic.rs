@@ -31,9 +31,9 @@ pub(super) fn too_little(facts: &Facts) -> Option<String> {
     let playable = share.playable();
     let sent = sent(facts);
     if percent(playable, succeeded) < PLAYABLE_PERCENT_MIN {
-        let why = share.omissions();
+        let reason = share.omissions();
         return Some(format!(
-            "only {playable} of {} requests of the audit log can be sent: {why}",
+            "only {playable} of {} requests of the audit log can be sent: {reason}",
             share.considered
         ));
     }

@@ -46,7 +46,7 @@ pub(super) fn objective_rows(
     promises.retain(|promise| !is_invalidated_by_restore(&info.scenario, &promise.id));
     let judge = |promise: &Promise| {
         let row = guarded(|| objectives::judge(facts, promise, &lost));
-        let mut row = row.unwrap_or_else(|why| objectives::unjudged(promise, why.into()));
+        let mut row = row.unwrap_or_else(|reason| objectives::unjudged(promise, reason.into()));
         row.exercised = is_exercised(&info.scenario, info.backend_kind(), &row.id);
         let observation = circumstances.observe(promise, &mut row);
         (row, observation)

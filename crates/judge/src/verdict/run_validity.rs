@@ -241,11 +241,11 @@ fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
     let tells_recovery = recovery.verdict != Verdict::Pass && facts.last_fault_over_ms().is_some();
     if tells_recovery {
         let within = facts.run.info.scenario.recovery.within;
-        let why = match recovery.measured {
+        let reason = match recovery.measured {
             Some(seconds) => format!("the cluster did not recover within {within}: it took {seconds:.1} s"),
             None => format!("{} (time limit of the recovery: {within})", recovery.note),
         };
-        reasons.push((Cause::Recovery, why));
+        reasons.push((Cause::Recovery, reason));
     }
     if let Some(removed) = facts.describe_removed_members()
         && !(tells_recovery && removed == recovery.note)
@@ -262,24 +262,24 @@ fn surroundings(facts: &Facts) -> Vec<(Cause, String)> {
         let succeeded = ops.sent_within(0.0, first_ms).filter(|op| op.is_ok());
         let before = succeeded.filter(|op| op.done_ms() < first_ms).take(SUCCESSES_MIN).count();
         if before < SUCCESSES_MIN {
-            let why = format!(
+            let reason = format!(
                 "only {before} {kind} succeeded before the first fault; at least {SUCCESSES_MIN} are needed"
             );
-            reasons.push((Cause::Course, why));
+            reasons.push((Cause::Course, reason));
         }
         if let Some(over_ms) = facts.last_fault_over_ms() {
             let later = ops.within(over_ms, f64::INFINITY);
             let after = later.filter(|op| op.is_ok()).take(SUCCESSES_MIN).count();
             if after < SUCCESSES_MIN {
-                let why = format!(
+                let reason = format!(
                     "only {after} {kind} succeeded after the last fault; at least {SUCCESSES_MIN} are needed"
                 );
-                reasons.push((Cause::Recovery, why));
+                reasons.push((Cause::Recovery, reason));
             } else if has_stopped_again(facts, &ops, over_ms) {
-                let why = format!(
+                let reason = format!(
                     "{kind} had recovered, and none succeeded in the last {LAST_SECONDS} s of the load"
                 );
-                reasons.push((Cause::Recovery, why));
+                reasons.push((Cause::Recovery, reason));
             }
         }
     }

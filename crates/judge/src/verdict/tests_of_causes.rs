@@ -25,10 +25,10 @@ fn status(status: u16) -> impl Fn(&mut Operation) {
     }
 }
 
-fn cut_off(why: CutOff) -> impl Fn(&mut Operation) {
+fn cut_off(reason: CutOff) -> impl Fn(&mut Operation) {
     move |op| {
         (op.outcome, op.error) = (Outcome::Failed, Some(ErrorKind::ConnectTimeout));
-        op.subject = Some(why.name().into());
+        op.subject = Some(reason.name().into());
     }
 }
 
@@ -78,7 +78,7 @@ fn refusals_make_neither_a_percentile_nor_a_chart_fast() {
 
 #[test]
 fn the_limit_of_connections_excuses_only_what_it_can_have_caused() {
-    let with = |why| changed(reads(1.0).build(), |_, at_s| (10.0..15.0).contains(&at_s), cut_off(why));
+    let with = |reason| changed(reads(1.0).build(), |_, at_s| (10.0..15.0).contains(&at_s), cut_off(reason));
     assert_eq!(row(&with(CutOff::NodeSilent), "availability").verdict, Verdict::Fail);
     assert!(row(&with(CutOff::NodeSilent), CONNECTION_LIMIT_ROW).note.contains("responded to nothing"));
     let ours = row(&with(CutOff::AllInUse), "availability");

@@ -86,8 +86,8 @@ fn writes_that_only_the_heal_brings_back_are_no_failover() {
     let after = || voters(&["n1", "n2", "n4"], &["n3"], 0);
     let result = judged(then_n2_dies(replaced(25e3..46e3)).event(47e3, after()), "failover.mttr");
     assert_eq!(result.verdict, Verdict::Fail, "although 21 s are within the promise");
-    let why = "kill n2 cost the quorum: 2 of 4 voters were left (n3 is dead and still a voter)";
-    assert!(result.reasons[0].contains(why), "{:?}", result.reasons);
+    let reason = "kill n2 cost the quorum: 2 of 4 voters were left (n3 is dead and still a voter)";
+    assert!(result.reasons[0].contains(reason), "{:?}", result.reasons);
     // Autopilot's list may be out of date.
     let result = judged(then_n2_dies(replaced(0.0..0.0)).event(47e3, after()), "failover.mttr");
     assert!(!row(&result, "failover.mttr").note.contains("quorum"));

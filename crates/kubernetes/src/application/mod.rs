@@ -107,8 +107,8 @@ async fn prepare(
         limit_ranges: api.namespaced().list("").await.unwrap_or_default(),
         ..Resources::default()
     };
-    let servers =
-        Installation::find(&namespace, Some(&set.name)).map_err(|why| KubeError::failed(server, why))?;
+    let servers = Installation::find(&namespace, Some(&set.name))
+        .map_err(|reason| KubeError::failed(server, reason))?;
     let runner = runner.and_then(|name| servers.pod(name));
 
     remove_all(api).await?;

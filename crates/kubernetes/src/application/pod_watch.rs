@@ -96,7 +96,7 @@ impl PodWatch {
         loop {
             sleep(STATUS_EVERY).await;
             match self.look().await {
-                Err(Failure::Lost(why)) => return Err(why),
+                Err(Failure::Lost(reason)) => return Err(reason),
                 Err(Failure::Request(error)) => self.report(PodStatus::Pending { reason: error.to_string() }),
                 Ok(()) => {}
             }
@@ -114,7 +114,7 @@ impl PodWatch {
             if has_secret && !self.keeps_running { Ok(()) } else { self.look().await }
         };
         looked.await.map_err(|failure| match failure {
-            Failure::Lost(why) => why,
+            Failure::Lost(reason) => reason,
             Failure::Request(error) => error.to_string(),
         })
     }
@@ -189,8 +189,8 @@ impl PodWatch {
     async fn keep_reading_files(&self) -> Result<Infallible, String> {
         let _ = self.seen.subscribe().wait_for(|seen| seen.has_secret).await;
         loop {
-            if let Err(Failure::Lost(why)) = self.read_files().await {
-                return Err(why);
+            if let Err(Failure::Lost(reason)) = self.read_files().await {
+                return Err(reason);
             }
             sleep(STATUS_EVERY).await;
         }

@@ -48,12 +48,12 @@ fn has_fixed_id(server: &Container) -> bool {
 pub(super) async fn lose(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     let old = pod(api, pod_name).await?;
     let server = container_of(&old)?;
-    let kept = |why| KubeError::failed(&format!("the volume of {pod_name} is not deleted"), why);
+    let kept = |reason| KubeError::failed(&format!("the volume of {pod_name} is not deleted"), reason);
     let data = data_claim(&old, server).map_err(kept)?;
     if !has_fixed_id(server) {
-        let why = "its server gets a new id with an empty store; set `server.ha.raft.setNodeId: true` in \
+        let reason = "its server gets a new id with an empty store; set `server.ha.raft.setNodeId: true` in \
                    the chart's values";
-        return Err(kept(why));
+        return Err(kept(reason));
     }
     let claims = api.namespaced::<PersistentVolumeClaim>();
     let pods = api.namespaced::<Pod>();

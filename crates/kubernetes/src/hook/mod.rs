@@ -214,8 +214,8 @@ async fn signal(api: &KubeApi, pod_name: &str, signal: &str) -> Result<String, K
     let script = to_server(signal);
     let ran = api.run_in(pod_name, container, &["sh", "-c", &script], None, COMMAND_WITHIN).await?;
     let Some(failure) = ran.failed else { return Ok(format!("SIG{signal} in pod {}", uid(&pod))) };
-    let why = if ran.stderr.is_empty() { failure } else { ran.stderr };
-    Err(KubeError::failed(&format!("cannot signal the server of {pod_name}"), why))
+    let reason = if ran.stderr.is_empty() { failure } else { ran.stderr };
+    Err(KubeError::failed(&format!("cannot signal the server of {pod_name}"), reason))
 }
 
 async fn kill(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {

@@ -62,12 +62,12 @@ pub(super) async fn cut(api: &KubeApi, order: &Order<'_>) -> Result<String, Kube
     // Policies only ever add what is allowed, so one of others can keep the port open.
     let others = all.list("").await?;
     if let Some(open) = others.iter().find(|other| label(*other, OURS).is_none() && applies_to(other, &pod)) {
-        let why = format!(
+        let reason = format!(
             "the network policy {} already decides who reaches it, and policies cannot forbid; \
              install Chaos Mesh and add --chaos-mesh",
             name(open)
         );
-        return Err(KubeError::failed(&format!("{} cannot be cut off", order.pod), why));
+        return Err(KubeError::failed(&format!("{} cannot be cut off", order.pod), reason));
     }
     for policy in policies(&pod, &peers, order.owner.as_ref())? {
         match all.create(&policy).await {

@@ -17,13 +17,14 @@ pub fn image_of_upgrade(
     named: Option<&str>,
     version: &str,
 ) -> Result<Image, KubeError> {
-    let unchanged =
-        |why: Error| KubeError::failed(&format!("the StatefulSet {} is not changed", servers.name()), why);
+    let unchanged = |reason: Error| {
+        KubeError::failed(&format!("the StatefulSet {} is not changed", servers.name()), reason)
+    };
     let strategy = servers.spec.update_strategy.as_ref().and_then(|strategy| strategy.type_.as_deref());
     if strategy != Some("OnDelete") {
-        let why = "Kubernetes would replace all pods by itself; set `server.updateStrategyType: OnDelete` \
+        let reason = "Kubernetes would replace all pods by itself; set `server.updateStrategyType: OnDelete` \
                    in the chart's values";
-        return Err(unchanged(why.into()));
+        return Err(unchanged(reason.into()));
     }
     Image::of_upgrade(servers.image(), named, version).map_err(unchanged)
 }
@@ -41,7 +42,7 @@ pub async fn set_of(api: &KubeApi, pod_name: &str) -> Result<Resources, KubeErro
 /// The servers in what [`set_of`] has read.
 pub fn servers_in(set: &Resources) -> Result<Installation<'_>, KubeError> {
     let name = set.stateful_sets.first().and_then(|set| set.metadata.name.as_deref());
-    Installation::find(set, name).map_err(|why| KubeError::failed("nothing is upgraded", why))
+    Installation::find(set, name).map_err(|error| KubeError::failed("nothing is upgraded", error))
 }
 
 /// Leaves the field without a manager. Otherwise Helm 4, which applies on the server, would report a conflict

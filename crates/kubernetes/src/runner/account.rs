@@ -42,11 +42,11 @@ impl Account {
         if !error.is_code(403) || error.to_string().contains("exceeded quota") {
             return Err(error);
         }
-        let why = format!(
+        let reason = format!(
             "you may not create the account for the runner pod ({error}); ask somebody who may to run \
              `vaultquake kube role SCENARIO … | kubectl apply -f -`"
         );
-        Err(KubeError::failed("the run cannot start", why))
+        Err(KubeError::failed("the run cannot start", reason))
     }
 
     pub async fn give_to(&self, owner: &OwnerReference) -> Result<(), KubeError> {

@@ -186,7 +186,7 @@ impl Runner {
         if matches!(phase(&pod), "Running" | "Pending") {
             let delete = format!("kubectl -n {} delete pod {POD}", self.api.namespace);
             // A pod that is terminating still heals the cluster.
-            let (what, why) = if is_leaving {
+            let (what, reason) = if is_leaving {
                 (
                     "another run is ending in this namespace and may still heal the cluster",
                     format!("wait for its end; only if its node is lost, run `{delete} --force`"),
@@ -197,7 +197,7 @@ impl Runner {
                     format!("wait for its end, or stop it with `{delete}`"),
                 )
             };
-            return Err(KubeError::failed(what, why));
+            return Err(KubeError::failed(what, reason));
         }
         self.remove().await
     }
@@ -214,28 +214,28 @@ impl Runner {
             // The status says enough to those who may not read events.
             let events =
                 self.api.namespaced::<Event>().list_with(&ListParams::default().fields(&of_pod)).await;
-            let (why, is_over) = match state_of(&pod, CONTAINER, &events.unwrap_or_default()) {
+            let (reason, is_over) = match state_of(&pod, CONTAINER, &events.unwrap_or_default()) {
                 PodState::Running => return Ok(()),
-                PodState::Failed(why) => (why, true),
-                PodState::Blocked(why) => (why, moved.elapsed() > BLOCKED_AT_MOST),
-                PodState::Starting(why) => {
+                PodState::Failed(reason) => (reason, true),
+                PodState::Blocked(reason) => (reason, moved.elapsed() > BLOCKED_AT_MOST),
+                PodState::Starting(reason) => {
                     moved = Instant::now();
-                    (why, began.elapsed() > RUNS_WITHIN)
+                    (reason, began.elapsed() > RUNS_WITHIN)
                 }
             };
             if is_over {
-                return Err(KubeError::failed(&what, self.explain(&pod, &why).await));
+                return Err(KubeError::failed(&what, self.explain(&pod, &reason).await));
             }
-            if began.elapsed() > SILENT_START && why != reported {
-                progress(&format!("{} waits: {why}", self.pod));
-                reported = why;
+            if began.elapsed() > SILENT_START && reason != reported {
+                progress(&format!("{} waits: {reason}", self.pod));
+                reported = reason;
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
     }
 
     /// Adds the pod's log and the way out.
-    async fn explain(&self, pod: &Pod, why: &str) -> String {
+    async fn explain(&self, pod: &Pod, reason: &str) -> String {
         let last = LogParams { tail_lines: Some(LOG_LINES), ..LogParams::default() };
         let log = self.api.log("the log", &self.pod, CONTAINER, last).await.unwrap_or_default();
         let log: String =
@@ -244,7 +244,7 @@ impl Runner {
             None => self.api.cluster_wide::<Node>().list("").await.unwrap_or_default(),
             Some(_) => Vec::new(),
         };
-        let text = format!("{why}{log}");
+        let text = format!("{reason}{log}");
         format!("{text}\n  {}", lacking_processor(pod, &nodes).unwrap_or_else(|| way_out(&text).to_owned()))
     }
 
@@ -253,8 +253,8 @@ impl Runner {
         let began = Instant::now();
         while began.elapsed() < STATUS_WITHIN {
             let pod = self.pods().get(&self.pod).await.ok()?;
-            if let PodState::Failed(why) = state_of(&pod, CONTAINER, &[]) {
-                return Some(self.explain(&pod, &why).await);
+            if let PodState::Failed(reason) = state_of(&pod, CONTAINER, &[]) {
+                return Some(self.explain(&pod, &reason).await);
             }
             tokio::time::sleep(LOOK_EVERY).await;
         }
@@ -263,14 +263,14 @@ impl Runner {
 
     /// The error of a command that prepares the run. If the pod has ended, that is the cause.
     async fn not_usable(&self, error: KubeError) -> KubeError {
-        let why = self.cause_of_end().await.unwrap_or_else(|| {
+        let reason = self.cause_of_end().await.unwrap_or_else(|| {
             if error.is_code(403) {
                 format!("{error}\n  `vaultquake kube role` prints the rights that you need")
             } else {
                 format!("{error}\n  {}", way_out(&error.to_string()))
             }
         });
-        KubeError::failed(&format!("the runner pod {} cannot run this program", self.pod), why)
+        KubeError::failed(&format!("the runner pod {} cannot run this program", self.pod), reason)
     }
 
     async fn shell(
@@ -282,9 +282,10 @@ impl Runner {
         let script = format!("{COMMANDS}{script}");
         let ran = self.api.run_in(&self.pod, CONTAINER, &["sh", "-c", &script], input, within).await?;
         match &ran.failed {
-            Some(why) => {
-                Err(KubeError::failed("a command in the runner pod failed", format!("{why} {}", ran.stderr)))
-            }
+            Some(reason) => Err(KubeError::failed(
+                "a command in the runner pod failed",
+                format!("{reason} {}", ran.stderr),
+            )),
             None => Ok(ran),
         }
     }

@@ -164,7 +164,7 @@ mod tests {
 
     #[test]
     fn mistakes_are_named_and_no_value_is_quoted() {
-        for (text, why) in [
+        for (text, reason) in [
             ("", "one part of a Pod"),
             ("- { op: add, path: /spec }", "one part of a Pod"),
             ("kind: Deployment", "one part of a Pod"),
@@ -182,7 +182,7 @@ mod tests {
             ("metadata: { name: hunter2 }", "cannot be changed"),
         ] {
             let error = patched(text).unwrap_err().to_string();
-            assert!(error.contains(why) && !error.contains("hunter2"), "{text}: {error}");
+            assert!(error.contains(reason) && !error.contains("hunter2"), "{text}: {error}");
         }
     }
 }

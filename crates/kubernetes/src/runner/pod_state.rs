@@ -44,8 +44,11 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
         let state = it.state.as_ref()?;
         if let Some(end) = state.terminated.as_ref().filter(|end| end.exit_code != 0 || it.name == container)
         {
-            let why = phrase(&end.reason, &end.message);
-            return Some(format!("its container {} ended with exit code {} ({why})", it.name, end.exit_code));
+            let reason = phrase(&end.reason, &end.message);
+            return Some(format!(
+                "its container {} ended with exit code {} ({reason})",
+                it.name, end.exit_code
+            ));
         }
         let waiting = state.waiting.as_ref()?;
         HOPELESS.contains(&waiting.reason.as_deref()?).then(|| phrase(&waiting.reason, &waiting.message))
@@ -55,8 +58,8 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
         return PodState::Failed(phrase(&status.reason, &status.message));
     }
     let own = items(&status.container_statuses).iter().find(|it| it.name == container);
-    if let Some(why) = items(&status.init_container_statuses).iter().chain(own).find_map(failure) {
-        return PodState::Failed(why);
+    if let Some(reason) = items(&status.init_container_statuses).iter().chain(own).find_map(failure) {
+        return PodState::Failed(reason);
     }
     if own.is_some_and(|own| own.state.as_ref().is_some_and(|state| state.running.is_some())) {
         return PodState::Running;
@@ -175,8 +178,8 @@ mod tests {
         let pod =
             from_value(json!({ "spec": { "containers": [], "nodeSelector": { ARCH: "amd64" } } })).unwrap();
         let node = |arch: &str| from_value(json!({ "metadata": { "labels": { ARCH: arch } } })).unwrap();
-        let why = lacking_processor(&pod, &[node("arm64"), node("arm64")]).unwrap();
-        assert!(why.contains("processor amd64, but the nodes have arm64:"), "{why}");
+        let reason = lacking_processor(&pod, &[node("arm64"), node("arm64")]).unwrap();
+        assert!(reason.contains("processor amd64, but the nodes have arm64:"), "{reason}");
         assert_eq!(lacking_processor(&pod, &[node("arm64"), node("amd64")]), None);
         assert_eq!(lacking_processor(&pod, &[]), None);
     }

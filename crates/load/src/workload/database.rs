@@ -149,8 +149,8 @@ impl DatabaseWork {
             let sent_ms = journal.now_ms();
             let (worked, said) = match database.log_in(&username, &password).await {
                 Login::Worked => (Some(true), String::new()),
-                Login::Refused(why) => (Some(false), why),
-                Login::Unclear(why) => (None, why),
+                Login::Refused(reason) => (Some(false), reason),
+                Login::Unclear(reason) => (None, reason),
             };
             journal.write(Event::CredentialsTried { subject, sent_ms, worked, said });
         });

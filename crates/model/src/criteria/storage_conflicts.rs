@@ -33,7 +33,7 @@ pub fn only_with_raft(id: &str) -> Option<&'static str> {
         (ObjectiveId::NodeJoin.name(), NO_QUORUM),
         (ObjectiveId::Quorum.name(), NO_QUORUM),
     ];
-    criteria.into_iter().find(|(name, _)| *name == id).map(|(_, why)| why)
+    criteria.into_iter().find(|(name, _)| *name == id).map(|(_, reason)| reason)
 }
 
 impl Step {
@@ -134,9 +134,9 @@ impl Scenario {
         ];
         let tuning = tuning.into_iter().filter(|(_, is_set)| *is_set);
         let tuning = tuning.map(|(name, _)| (name.to_owned(), ("it has no effect", REMOVE)));
-        for (what, (why, help)) in steps.chain(actions).chain(expected).chain(tuning) {
+        for (what, (reason, help)) in steps.chain(actions).chain(expected).chain(tuning) {
             let conflict =
-                StorageConflict { problem: format!("`{what}` needs Raft: with {storage} {why}"), help };
+                StorageConflict { problem: format!("`{what}` needs Raft: with {storage} {reason}"), help };
             if !conflicts.contains(&conflict) {
                 conflicts.push(conflict);
             }

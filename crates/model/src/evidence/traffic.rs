@@ -63,7 +63,7 @@ impl TrafficShare {
 
     /// `12 failed in the log too, 3 find nothing on the copy (404)`.
     pub fn omissions(&self) -> String {
-        let counts = self.left_out.iter().map(|(why, count)| format!("{count} {}", why.words()));
+        let counts = self.left_out.iter().map(|(reason, count)| format!("{count} {}", reason.words()));
         counts.collect::<Vec<_>>().join("; ")
     }
 }

@@ -111,9 +111,9 @@ impl FromStr for Bound {
     type Err = QuantityError;
 
     fn from_str(text: &str) -> Result<Self, QuantityError> {
-        let wrong = |why: &str| {
+        let wrong = |reason: &str| {
             QuantityError(format!(
-                "`{text}` is not a bound: {why}; write for example `< 5 ms`, `>= 1000 /s` or `>= 99.99 %`"
+                "`{text}` is not a bound: {reason}; write for example `< 5 ms`, `>= 1000 /s` or `>= 99.99 %`"
             ))
         };
         let trimmed = text.trim();

@@ -304,7 +304,7 @@ mod tests {
 
     #[test]
     fn syntax_errors_are_named() {
-        for (expr, why) in [
+        for (expr, reason) in [
             ("up ==", "ends where a metric or a number is expected"),
             ("up = 0", "an operator is expected at `= 0`"),
             ("sum(up", "`)` is expected"),
@@ -314,7 +314,7 @@ mod tests {
             ("rate(a[5m", "never closed"),
             (&"(".repeat(100_000), "levels"),
         ] {
-            assert!(scaled(expr).unwrap_err().contains(why), "{why}: {:?}", scaled(expr));
+            assert!(scaled(expr).unwrap_err().contains(reason), "{reason}: {:?}", scaled(expr));
         }
     }
 

@@ -128,8 +128,8 @@ impl ServerConfig {
         }
     }
 
-    pub fn note(&mut self, kind: ConfigChangeKind, option: impl Into<String>, why: impl Into<String>) {
-        let change = ConfigChange { kind, option: option.into(), why: why.into() };
+    pub fn note(&mut self, kind: ConfigChangeKind, option: impl Into<String>, reason: impl Into<String>) {
+        let change = ConfigChange { kind, option: option.into(), why: reason.into() };
         if !self.changes.contains(&change) {
             self.changes.push(change);
         }

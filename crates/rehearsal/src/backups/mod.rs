@@ -67,9 +67,9 @@ fn condition_of(file: &SnapshotFile, progress: &dyn Fn(&str)) -> Result<Conditio
     if file.bytes == 0 {
         return Ok(Condition::Broken { why: "it is empty".to_owned() });
     }
-    if let Err(why) = look_into(open()?) {
-        let why = why.trim_start_matches("the snapshot is damaged: ");
-        return Ok(Condition::Broken { why: format!("it is cut off or damaged ({why})") });
+    if let Err(reason) = look_into(open()?) {
+        let reason = reason.trim_start_matches("the snapshot is damaged: ");
+        return Ok(Condition::Broken { why: format!("it is cut off or damaged ({reason})") });
     }
     Ok(match Contents::read(open()?) {
         Ok(contents) if contents.entries() > 0 => Condition::Whole(contents),

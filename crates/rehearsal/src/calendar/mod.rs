@@ -58,8 +58,8 @@ pub async fn look_ahead(
         ended = first_end(&copy.node.cluster) => return Err(ended.into()),
     };
     match &plan.fixed_clock {
-        Some(why) => {
-            prove::give_up(&mut found, &format!("this machine cannot move the clock of a process: {why}"))
+        Some(reason) => {
+            prove::give_up(&mut found, &format!("this machine cannot move the clock of a process: {reason}"))
         }
         None => {
             scope.clock_moves = prove::prove(&copy, &server, &mut found, snapshot_taken_at, progress).await

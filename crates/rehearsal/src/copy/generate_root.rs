@@ -31,8 +31,8 @@ pub async fn make_root_token(client: &Client, unseal_keys: &[String]) -> Result<
         let response = client.call(Method::PUT, UPDATE, Some(&body)).await?;
         if !response.is_success() && OF_WRONG_KEYS.iter().any(|words| response.errors().contains(words)) {
             // Unseal keys have opened the node by now, so the user sees this only of recovery keys.
-            let why = format!("the node does not accept these recovery keys: {}", response.errors());
-            return Err(BootstrapError::WrongKeys(why));
+            let reason = format!("the node does not accept these recovery keys: {}", response.errors());
+            return Err(BootstrapError::WrongKeys(reason));
         }
         let response = response.expect_success(UPDATE)?;
         if response.body["complete"] == true {

@@ -21,13 +21,13 @@ pub async fn unseal_namespaces(operator: &Client, all: &NamespaceKeys) -> Result
             status =
                 operator.call(Method::PUT, &format!("{base}/unseal"), Some(&json!({ "key": key }))).await?;
         }
-        let why = match status.body["data"]["sealed"].as_bool() {
+        let reason = match status.body["data"]["sealed"].as_bool() {
             Some(false) => continue,
             Some(true) => format!("it needs {} keys", status.body["data"]["t"]),
             None => format!("status {}: {}", status.status, status.errors()),
         };
         return Err(BootstrapError::WrongKeys(format!(
-            "--namespace-keys: the namespace {path} does not open: {why}; pass its full path, and the key \
+            "--namespace-keys: the namespace {path} does not open: {reason}; pass its full path, and the key \
              shares from its creation"
         )));
     }

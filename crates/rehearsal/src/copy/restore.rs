@@ -67,8 +67,8 @@ pub async fn restore(
         }
         let hung = format!("the restore hangs: {} has done nothing for {} s", node.id, IDLE_MAX.as_secs());
         let Some(store) = cluster.store(&node.id).filter(|_| retries < RETRIES) else {
-            let why = format!("{hung}, in each of {} attempts; its log may say why", retries + 1);
-            return Err(BootstrapError::Unexpected(why));
+            let reason = format!("{hung}, in each of {} attempts; its log may say why", retries + 1);
+            return Err(BootstrapError::Unexpected(reason));
         };
         retries += 1;
         progress.restore_hung();
@@ -141,9 +141,9 @@ async fn restore_once(
     })
     .await?;
     if is_sealed && access.opens_itself() && has_logged(cluster, node, OF_ANOTHER_SEAL) {
-        let why = "the key of --seal is not the one that sealed the snapshot; pass the stanza that its \
+        let reason = "the key of --seal is not the one that sealed the snapshot; pass the stanza that its \
                    cluster had then";
-        return Err(BootstrapError::WrongKeys(why.to_owned()));
+        return Err(BootstrapError::WrongKeys(reason.to_owned()));
     }
     *stage.lock().unwrap() = Stage::Open;
     // Until it is restarted, the server asks for as many keys as before the restore.

@@ -72,10 +72,12 @@ mod tests {
         fs::write(&log, "nothing").unwrap();
         assert_eq!(find_leak(&folder, &access).unwrap(), None);
         fs::write(&log, format!("key={key}")).unwrap();
-        let why = find_leak(&folder, &access).unwrap().unwrap();
+        let reason = find_leak(&folder, &access).unwrap().unwrap();
         assert!(
-            why.contains("unseal key 0 is in") && why.contains("n1.log at byte 4") && !why.contains(&key),
-            "{why}"
+            reason.contains("unseal key 0 is in")
+                && reason.contains("n1.log at byte 4")
+                && !reason.contains(&key),
+            "{reason}"
         );
     }
 }

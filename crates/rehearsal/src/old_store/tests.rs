@@ -32,11 +32,11 @@ fn a_part_of_a_store_is_never_taken_for_the_whole() {
     for text in [DUMP.trim_end(), EXPORT] {
         assert!((0..text.len()).all(|end| read(&text[..end]).is_err()));
     }
-    for (text, why) in [
+    for (text, reason) in [
         (DUMP.repeat(2), "a second table"),
         (EXPORT.replace("other/x", "other/core/seal-config"), "several clusters"),
         (EXPORT.replace("core/lock", "core/migration"), "-reset"),
     ] {
-        assert!(read(&text).unwrap_err().contains(why), "{why}");
+        assert!(read(&text).unwrap_err().contains(reason), "{reason}");
     }
 }

@@ -84,7 +84,7 @@ impl Playlist {
         for logged in &logged {
             match candidate(logged, &clients, &rules, &logins) {
                 Ok(candidate) => candidates.push(candidate),
-                Err(why) => leave_out(&mut share, why, logged.request.times),
+                Err(error) => leave_out(&mut share, error, logged.request.times),
             }
         }
         let (writes, mut reads): (Vec<_>, Vec<_>) =
@@ -146,8 +146,8 @@ fn narrow(traffic: &mut Traffic, arrivals: &[Arrival], share: &mut TrafficShare)
     numbers
 }
 
-fn leave_out(share: &mut TrafficShare, why: Omission, times: u64) {
-    *share.left_out.entry(why).or_default() += times;
+fn leave_out(share: &mut TrafficShare, reason: Omission, times: u64) {
+    *share.left_out.entry(reason).or_default() += times;
 }
 
 fn omission(fate: LogFate) -> Omission {

@@ -96,10 +96,10 @@ pub(super) async fn read_all(
         let mut keys = Vec::new();
         while let Some((finding, entry)) = findings.next().await {
             counter.add(1);
-            if let Finding::Not(why) = &finding
+            if let Finding::Not(reason) = &finding
                 && keys.len() < LISTED_MAX
             {
-                keys.push(format!("{}\t{why:?}\t{}\n", entry.position, entry.key.escape_debug()));
+                keys.push(format!("{}\t{reason:?}\t{}\n", entry.position, entry.key.escape_debug()));
             }
             count(&mut read, finding, &entry);
         }
@@ -164,14 +164,14 @@ fn count(read: &mut ReadBack, finding: Finding, entry: &Entry) {
     match finding {
         Finding::Readable => read.readable += 1,
         Finding::OfTheSeal => read.of_the_seal += 1,
-        Finding::Not(why) => {
+        Finding::Not(reason) => {
             let folder = folder_of(&entry.key);
             let first = || {
                 let is_own = split_namespace(folder).1 == "core/";
                 let first_key = if is_own { entry.key.clone() } else { format!("{folder}…") };
                 UnreadEntries { count: 0, first_key, first_position: entry.position }
             };
-            read.unread.entry((why, folder.to_owned())).or_insert_with(first).count += 1;
+            read.unread.entry((reason, folder.to_owned())).or_insert_with(first).count += 1;
         }
     }
 }

@@ -68,11 +68,11 @@ fn assert_finding(report: &RestoreReport, verdict: Verdict, words: &str) {
     assert!(report.verdict == verdict && report.findings[0].contains(words), "{:?}", report.checks);
 }
 
-fn with_unread(why: Unread) -> RestoreReport {
+fn with_unread(reason: Unread) -> RestoreReport {
     judged(|_, facts| {
         facts.read.readable -= 1;
         let entries = UnreadEntries { count: 1, first_key: "logical/kv/…".into(), first_position: 40 };
-        facts.read.unread.insert((why, "logical/kv/".into()), entries);
+        facts.read.unread.insert((reason, "logical/kv/".into()), entries);
     })
 }
 

@@ -110,12 +110,12 @@ fn attribute(failed: Aborted, is_ours: bool, kms_failure: Option<String>) -> Abo
     }
 }
 
-fn ours(why: impl Display) -> Aborted {
-    Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why: why.to_string() }
+fn ours(reason: impl Display) -> Aborted {
+    Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why: reason.to_string() }
 }
 
-fn of_the_server(why: impl Display) -> Aborted {
-    Aborted { by: Cause::Server, ..ours(why) }
+fn of_the_server(reason: impl Display) -> Aborted {
+    Aborted { by: Cause::Server, ..ours(reason) }
 }
 
 struct Sides<'s> {

@@ -50,7 +50,7 @@ impl Setback {
         match (error.find(), error.find()) {
             (Some(exited @ ServerExited { .. }), _) => Self::new(true, &exited.to_string()),
             // The same keys have opened the control.
-            (_, Some(BootstrapError::WrongKeys(why))) => Self::new(true, why),
+            (_, Some(BootstrapError::WrongKeys(reason))) => Self::new(true, reason),
             _ => Self::new(gives_up(&error.to_string()), &error.to_string()),
         }
     }
@@ -64,11 +64,11 @@ impl Setback {
         let line = line.unwrap_or("it gave no reason");
         // A key can name a secret.
         let words = line.split(' ').take_while(|word| !word.contains('/')).collect::<Vec<_>>().join(" ");
-        let why = if words == line { words } else { format!("{words} … (see private/migration.log)") };
+        let reason = if words == line { words } else { format!("{words} … (see private/migration.log)") };
         // The old storage and the clock are those of this machine.
         let may_be_ours =
             ["timeout", "timed out", "deadline", "connection"].iter().any(|word| line.contains(word));
-        Self::new(!may_be_ours, &why)
+        Self::new(!may_be_ours, &reason)
     }
 }
 

@@ -37,8 +37,8 @@ pub(super) fn judge(
     found: &mut Findings,
 ) {
     let mut untested = Vec::new();
-    let mut add = |what: &str, used_by: Vec<String>, why: &str, advice: &str| {
-        untested.push(NotTested { used_by, ..not_tested(what, why, advice) });
+    let mut add = |what: &str, used_by: Vec<String>, reason: &str, advice: &str| {
+        untested.push(NotTested { used_by, ..not_tested(what, reason, advice) });
     };
     let loaded = report.things.iter().enumerate().filter(|(place, row)| {
         row.after == Seen::Works

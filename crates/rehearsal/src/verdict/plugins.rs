@@ -13,7 +13,7 @@ const EXTERNAL: [(ResourceKind, &[&str]); 3] = [
 pub(super) fn missing(resource: &Resource, from: &CopyServer, to: &CopyServer) -> (String, String) {
     let plugin = &resource.plugin;
     let kind = resource.kind.words();
-    let why = format!(
+    let reason = format!(
         "{} {} does not contain the plugin `{plugin}` that this {kind} needs.",
         to.product, to.version
     );
@@ -32,5 +32,5 @@ pub(super) fn missing(resource: &Resource, from: &CopyServer, to: &CopyServer) -
             from.product, from.version
         ),
     };
-    (why, advice)
+    (reason, advice)
 }

@@ -47,9 +47,9 @@ fn things(report: &UpgradeReport, used: &[usize]) -> Topic {
         used.len()
     );
     let row = |(place, row): (usize, &ThingRow)| {
-        let why = match (row.why.as_str(), row.advice.as_str()) {
-            (why, "") => why.to_owned(),
-            (why, advice) => format!("{why} {advice}"),
+        let reason = match (row.why.as_str(), row.advice.as_str()) {
+            (reason, "") => reason.to_owned(),
+            (reason, advice) => format!("{reason} {advice}"),
         };
         vec![
             row.kind.words().to_owned(),
@@ -57,7 +57,7 @@ fn things(report: &UpgradeReport, used: &[usize]) -> Topic {
             row.plugin.clone(),
             seen(row.before, used.contains(&place)).to_owned(),
             seen(row.after, used.contains(&place)).to_owned(),
-            why,
+            reason,
         ]
     };
     let columns = [

@@ -131,9 +131,9 @@ fn upgrade(result: &RunResult) -> Option<Block> {
 pub fn terminal_many(results: &[RunResult], colour: bool) -> String {
     let rows = results.iter().map(|result| {
         let word = Badge(result.verdict).text(format!("{:<12}", labels::verdict_word(result.verdict)));
-        let why = result_rows::reasons(result).into_iter().next();
-        let why = why.unwrap_or_else(|| summary_sentence::sentence(result, None));
-        row![word, &result.scenario, format!("{:>9}", duration(result.duration_ms)), Muted.text(why)]
+        let reason = result_rows::reasons(result).into_iter().next();
+        let reason = reason.unwrap_or_else(|| summary_sentence::sentence(result, None));
+        row![word, &result.scenario, format!("{:>9}", duration(result.duration_ms)), Muted.text(reason)]
     });
     let mut table = Table::new(&[("", Short), ("", Short), ("", Number), ("", Prose)], rows);
     let widest =

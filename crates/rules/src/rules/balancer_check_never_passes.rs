@@ -15,7 +15,7 @@ fn check(context: &Context) -> Option<Finding> {
     context.unless_reported_for_service(&[Code::ProbeNeverPasses])?;
     let balancer = context.balancer()?;
     let wording = Wording::of(balancer);
-    let (why, advice) = match balancer.failure.as_ref()? {
+    let (reason, advice) = match balancer.failure.as_ref()? {
         CheckFailure::PlainToTls => {
             ("sends its health check in plain text to a listener with TLS".to_owned(), wording.with_tls)
         }
@@ -35,6 +35,6 @@ fn check(context: &Context) -> Option<Finding> {
     } else {
         (Harm::DoesNotStart, "it never sends a request to the leader")
     };
-    let what = format!("{} {why}, so {then}.", wording.name);
+    let what = format!("{} {reason}, so {then}.", wording.name);
     Some(context.report_at(what, balancer.check_place.clone()).with_harm(harm).advising(advice))
 }

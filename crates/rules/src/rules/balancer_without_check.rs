@@ -17,11 +17,11 @@ fn check(context: &Context) -> Option<Finding> {
     keeps_sealed(context, CheckKind::None, Wording::of(context.balancer()?).unchecked)
 }
 
-/// `why` follows the name of the balancer.
-pub fn keeps_sealed(context: &Context, check: CheckKind, why: &str) -> Option<Finding> {
+/// `reason` follows the name of the balancer.
+pub fn keeps_sealed(context: &Context, check: CheckKind, reason: &str) -> Option<Finding> {
     let balancer = context.choosing_balancer().filter(|balancer| balancer.check == check)?;
     let wording = Wording::of(balancer);
-    let what = format!("{} {why}, so a sealed node keeps getting requests, which fail.", wording.name);
+    let what = format!("{} {reason}, so a sealed node keeps getting requests, which fail.", wording.name);
     let advice = format!("{} Then initialise and unseal each node at its own address.", wording.check);
     Some(context.report_at(what, balancer.check_place.clone()).advising(advice).shown_by(Event::NodeSealed))
 }

@@ -16,11 +16,12 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Option<Finding> {
     let alert = context.alerts().iter().find(|alert| alert.needs_server_metrics)?;
     let metrics = context.options().metrics.as_ref()?;
-    let why = if metrics.has_stanza {
+    let reason = if metrics.has_stanza {
         (metrics.retention_s? == 0.0).then_some("has `prometheus_retention_time = 0`")?
     } else {
         "has no stanza `telemetry`"
     };
-    let what = format!("The server {why}, so Prometheus gets no metrics for alerts such as {}.", alert.name);
+    let what =
+        format!("The server {reason}, so Prometheus gets no metrics for alerts such as {}.", alert.name);
     Some(context.report_at(what, [metrics.place.clone(), alert.place.clone()]))
 }

@@ -73,7 +73,7 @@ impl ActionContext {
     /// Sends one request and adds what came to `answer`.
     async fn answer(&self, expectation: &Assertion, node: &Node, response: NodeAnswered) -> NodeAnswered {
         let without =
-            |why: &str| NodeAnswered { unanswered: Some(self.unsecret.clean(why)), ..response.clone() };
+            |reason: &str| NodeAnswered { unanswered: Some(self.unsecret.clean(reason)), ..response.clone() };
         let Some(token) = self.token(expectation.actor) else {
             return without("the blueprint has no tenant");
         };

@@ -11,7 +11,7 @@ use vaultquake_model::{
 /// Why an attached cluster cannot run these actions and expectations; `None` if it can.
 pub fn refusal(scenario: &Scenario, names: &Names) -> Option<String> {
     let of_actions = scenario.actions.iter().filter_map(|action| {
-        refused(action, names).map(|why| format!("`{}` is refused: {why}", action.words()))
+        refused(action, names).map(|reason| format!("`{}` is refused: {reason}", action.words()))
     });
     let paths = scenario.own_expectations.iter().map(|Assertion { path, .. }| path);
     let of_expectations = paths

@@ -16,7 +16,7 @@ const STATUS: &str = "Code: ";
 
 impl ActionContext {
     pub(super) async fn run_command(&self, program: &Program, node: &Node, token: &str) -> ActionEnded {
-        let unsent = |why: String| ActionEnded { unsent: Some(why), ..ActionEnded::default() };
+        let unsent = |reason: String| ActionEnded { unsent: Some(reason), ..ActionEnded::default() };
         let (Some(plan), Some(found)) = (&self.programs, &program.found) else {
             return unsent(format!("the program `{}` was not found", program.command[0]));
         };

@@ -43,7 +43,7 @@ impl ActionContext {
     }
 
     async fn attempt(&self, action: &Action, timeout: Option<Duration>) -> ActionEnded {
-        let unsent = |why: &str| ActionEnded { unsent: Some(why.to_owned()), ..ActionEnded::default() };
+        let unsent = |reason: &str| ActionEnded { unsent: Some(reason.to_owned()), ..ActionEnded::default() };
         let Some(token) = self.token(action.actor) else { return unsent("the blueprint has no tenant") };
         if let ActionKind::Restore { name } = &action.deed
             && !self.snapshots.lock().unwrap().contains_key(name)
@@ -60,7 +60,7 @@ impl ActionContext {
             ActionKind::Settings(step) => {
                 match self.do_settings(*step, action.within.unwrap_or_default().0, node, token).await {
                     Ok(text) => ActionEnded { status: Some(200), said: vec![text], ..ActionEnded::default() },
-                    Err(why) => self.unanswered(&why.to_string()),
+                    Err(reason) => self.unanswered(&reason.to_string()),
                 }
             }
             _ => self.send(action, node, token, timeout).await,
@@ -68,8 +68,8 @@ impl ActionContext {
         ActionEnded { node: Some(node.id.clone()), ..ended }
     }
 
-    fn unanswered(&self, why: &str) -> ActionEnded {
-        ActionEnded { unanswered: Some(self.unsecret.clean(why)), ..ActionEnded::default() }
+    fn unanswered(&self, reason: &str) -> ActionEnded {
+        ActionEnded { unanswered: Some(self.unsecret.clean(reason)), ..ActionEnded::default() }
     }
 
     async fn send(
@@ -93,7 +93,7 @@ impl ActionContext {
                 warnings: self.texts(&response, "warnings"),
                 ..ActionEnded::default()
             },
-            Ok(Err(why)) => self.unanswered(&why.to_string()),
+            Ok(Err(error)) => self.unanswered(&error.to_string()),
             Err(_) if node.endpoint.quota_refusals() > refusals => {
                 ActionEnded { unsent: Some(QUOTA_REFUSED.to_owned()), ..ActionEnded::default() }
             }

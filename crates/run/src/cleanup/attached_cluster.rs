@@ -19,7 +19,7 @@ const LEADER_WITHIN: Duration = Duration::from_secs(10);
 pub async fn clean_cluster(file: &AttachFile) -> Result<Cleaned, CleanError> {
     let cluster = attach(file).await?;
     let (mut cleaned, refusal) = match cluster.standing() {
-        Consent::NotDisposable(why) => (Cleaned::default(), Some(CleanError::Refused(why.clone()))),
+        Consent::NotDisposable(reason) => (Cleaned::default(), Some(CleanError::Refused(reason.clone()))),
         _ => (remove_runs(&cluster).await?, None),
     };
     let identities = async {
@@ -31,7 +31,9 @@ pub async fn clean_cluster(file: &AttachFile) -> Result<Cleaned, CleanError> {
         (Ok((removed, left)), refusal) if refusal.is_none() || !removed.is_empty() => {
             cleaned.did.extend(removed.iter().map(|name| format!("removed the entity {name}")));
             let refusal = refusal.filter(|_| !left.is_empty());
-            cleaned.trouble.extend(refusal.map(|why| format!("mounts or policies of runs are left: {why}")));
+            cleaned
+                .trouble
+                .extend(refusal.map(|reason| format!("mounts or policies of runs are left: {reason}")));
         }
         (_, Some(refusal)) => return Err(refusal),
         (found, None) => cleaned.trouble.extend(found.err().map(|error| error.to_string())),
@@ -63,8 +65,8 @@ async fn operator(cluster: &AttachCluster) -> Result<Client, CleanError> {
 async fn remove_runs(cluster: &AttachCluster) -> Result<Cleaned, CleanError> {
     match cluster.standing() {
         Consent::Disposable => {}
-        Consent::NotDisposable(why) | Consent::Mismatch(why) => {
-            return Err(CleanError::Refused(why.clone()));
+        Consent::NotDisposable(reason) | Consent::Mismatch(reason) => {
+            return Err(CleanError::Refused(reason.clone()));
         }
         Consent::Silent => {
             let reasons = unready_of(cluster.source(), cluster.nodes()).await;

@@ -63,7 +63,7 @@ async fn clean_found(engine: &Engine, found: Vec<LabelledObject>, cleaned: &mut 
         let unclear = all.iter().find_map(|ours| match ours.standing() {
             OwnerState::Dead => None,
             OwnerState::Alive => Some(None),
-            OwnerState::Unclear(why) => Some(Some(why)),
+            OwnerState::Unclear(reason) => Some(Some(reason)),
         });
         match unclear {
             None => {
@@ -72,10 +72,10 @@ async fn clean_found(engine: &Engine, found: Vec<LabelledObject>, cleaned: &mut 
                 cleaned.trouble.extend(error);
             }
             Some(None) => {}
-            Some(Some(why)) => {
+            Some(Some(reason)) => {
                 let names: Vec<_> = all.iter().map(|ours| ours.name.as_str()).collect();
                 let names = names.join(", ");
-                cleaned.trouble.push(format!("left alone: run {run_id} ({names}) may be alive: {why}"));
+                cleaned.trouble.push(format!("left alone: run {run_id} ({names}) may be alive: {reason}"));
             }
         }
     }

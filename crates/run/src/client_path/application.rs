@@ -172,17 +172,17 @@ impl RunningApplication {
             Ok(process) => {
                 Life { process: Some(process), began_during_fault: during_fault, ..Life::default() }
             }
-            Err(why) => self.failed(why.into()),
+            Err(error) => self.failed(error.into()),
         };
     }
 
     /// That is no failure of the application.
-    fn failed(&self, why: String) -> Life {
+    fn failed(&self, reason: String) -> Life {
         self.ledger.record(ApplicationEvent::Stopped);
         self.ledger
             .journal
-            .write(Event::HarnessError { reason: format!("{} could not be run: {why}", self.spec.id) });
-        Life { why_ended: Some(why), ..Life::default() }
+            .write(Event::HarnessError { reason: format!("{} could not be run: {reason}", self.spec.id) });
+        Life { why_ended: Some(reason), ..Life::default() }
     }
 
     pub fn stop(&self) {
@@ -211,7 +211,7 @@ impl RunningApplication {
             let is_late = began.elapsed() > STARTS_WITHIN
                 || !self.ledger.is_served() && rejected.is_some_and(|at| at.elapsed() > REJECTED_FOR_MAX);
             let what = match why_ended {
-                Some(why) => why,
+                Some(reason) => reason,
                 None if self.works() => return Ok(()),
                 None if !is_late => {
                     sleep(LOOK_EVERY).await;
@@ -236,8 +236,8 @@ impl RunningApplication {
             sleep(CHECK_EVERY).await;
             let mut life = self.life.lock().unwrap();
             let ended = life.process.as_mut().and_then(Instance::ended);
-            if let Some(Err(why)) = ended {
-                *life = self.failed(why);
+            if let Some(Err(error)) = ended {
+                *life = self.failed(error);
             } else if let Some(Ok(how)) = ended {
                 let is_restarted = self.spec.restart || life.began_during_fault && !self.ledger.is_served();
                 *life = Life {

@@ -73,9 +73,9 @@ impl RunningPath {
             return Ok(path);
         }
         if wanted.has_pods() {
-            if let Err(why) = path.start_pods(setting).await {
+            if let Err(reason) = path.start_pods(setting).await {
                 path.close(setting.journal).await;
-                return Err(why);
+                return Err(reason);
             }
             return Ok(path);
         }
@@ -85,7 +85,7 @@ impl RunningPath {
             let name = format!("{} ({})", wanted.id, wanted.program.command[0]);
             let started = balancer::start(wanted, setting, &trust).await;
             let (process, service) =
-                started.explain(|why| format!("the balancer {name} did not start: {why}"))?;
+                started.explain(|reason| format!("the balancer {name} did not start: {reason}"))?;
             path.balancers.push(process);
             path.services.push(service);
             setting.step(&format!("balancer {name}"), began);
@@ -94,7 +94,7 @@ impl RunningPath {
         for wanted in &wanted.clients {
             let began = Instant::now();
             let name = format!("{} ({})", wanted.id, wanted.kind.name());
-            let failed = |why: &Error| format!("the client {name} did not start: {why}");
+            let failed = |reason: &Error| format!("the client {name} did not start: {reason}");
             path.start_client(wanted, setting, &trust).await.explain(failed)?;
             setting.step(&format!("client {name} delivers its secret"), began);
         }
@@ -104,7 +104,7 @@ impl RunningPath {
         );
         for wanted in &wanted.applications {
             let began = Instant::now();
-            let failed = |why: &Error| format!("the application {} did not start: {why}", wanted.id);
+            let failed = |reason: &Error| format!("the application {} did not start: {reason}", wanted.id);
             let (application, recorder) =
                 RunningApplication::prepare(wanted, setting, &trust, &path.services).await.explain(failed)?;
             application.start(false);
@@ -165,7 +165,8 @@ impl RunningPath {
         setup.enable_auth(setting).await?;
         for wanted in &setting.scenario.deployment.client_path.clients {
             let began = Instant::now();
-            let failed = |why: &Error| format!("the pod of the client {} did not start: {why}", wanted.id);
+            let failed =
+                |reason: &Error| format!("the pod of the client {} did not start: {reason}", wanted.id);
             let (watch, pods) = setup.start_client(wanted, setting).await.explain(failed)?;
             self.watch(watch).await.explain(failed)?;
             self.pods.0.push(pods);
@@ -190,8 +191,9 @@ impl RunningPath {
     pub async fn close(mut self, journal: &Journal) {
         self.watching.shutdown().await;
         let Some(hook) = &self.pod_hook else { return };
-        if let Err(why) = hook.close().await {
-            let reason = format!("pods of clients may be left: {why}; `vaultquake kube clean` removes them");
+        if let Err(error) = hook.close().await {
+            let reason =
+                format!("pods of clients may be left: {error}; `vaultquake kube clean` removes them");
             journal.write(Event::HarnessError { reason });
         }
     }
@@ -220,8 +222,8 @@ impl RunningPath {
             join_all(self.pods.0.iter().map(|pods| pods.end_starts())),
         );
         for balancer in &mut self.balancers {
-            if let Some(why) = balancer.process.why_ended() {
-                journal.write(Event::HarnessError { reason: format!("a load balancer failed: {why}") });
+            if let Some(reason) = balancer.process.why_ended() {
+                journal.write(Event::HarnessError { reason: format!("a load balancer failed: {reason}") });
             }
         }
     }

@@ -37,7 +37,7 @@ pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<()> {
         bail!("no load can have the route `{}`: only its own pod reaches a sidecar", load.route);
     }
     for client in &mut scenario.deployment.client_path.clients {
-        let refused = |why: &str| bail!("on Kubernetes the client {} is a pod, {why}", client.id);
+        let refused = |reason: &str| bail!("on Kubernetes the client {} is a pod, {reason}", client.id);
         if client.kind != ClientKind::Agent {
             return refused("which needs `program: agent`");
         }

@@ -88,7 +88,7 @@ impl ClientPods {
                 bail!("{}", self.explain("its init container got no secret from a healthy cluster").await);
             }
         }
-        self.own.state().lost.clone().map_or(Ok(()), |why| Err(why.into()))
+        self.own.state().lost.clone().map_or(Ok(()), |reason| Err(reason.into()))
     }
 
     /// Removes the client's own pod, and adds the Agent's errors and the place of its log.
@@ -163,8 +163,8 @@ impl ClientPods {
 fn lose_if_pending(pod: &Pod) {
     let state = pod.state().clone();
     if state.started.is_none() {
-        let why = if state.pending.is_empty() { "it gave no reason" } else { &state.pending };
-        pod.update(PodStatus::Lost { reason: format!("Kubernetes did not start the pod: {why}") });
+        let reason = if state.pending.is_empty() { "it gave no reason" } else { &state.pending };
+        pod.update(PodStatus::Lost { reason: format!("Kubernetes did not start the pod: {reason}") });
     }
 }
 

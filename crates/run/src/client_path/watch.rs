@@ -118,7 +118,7 @@ impl Watch {
         let began = Instant::now();
         while !self.has_begun() {
             let what = match (self.exit(), self.why_unwatched()) {
-                (_, Some(why)) => return Err(why.into()),
+                (_, Some(reason)) => return Err(reason.into()),
                 (Some(how), _) => format!("it ended with {how}"),
                 _ if began.elapsed() >= DELIVERS_WITHIN => {
                     format!("it did not deliver its secret within {} s", DELIVERS_WITHIN.as_secs())
@@ -190,8 +190,8 @@ impl Watch {
                 self.look_at_client();
                 match starter() {
                     Ok(started) => *process.lock().unwrap() = started,
-                    Err(why) => {
-                        let reason = format!("the client {} could not be started again: {why}", self.id);
+                    Err(error) => {
+                        let reason = format!("the client {} could not be started again: {error}", self.id);
                         self.journal.write(Event::HarnessError { reason });
                         return;
                     }

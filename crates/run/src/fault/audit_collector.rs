@@ -107,8 +107,8 @@ async fn leader_reaction(context: &FaultContext, asked_for: Duration) -> Result<
     let seconds = asked_for.as_secs_f64();
     Ok(match refused {
         None => format!("{leader} answered all {answered} requests in {seconds} s, each within 1 s"),
-        Some(why) => {
-            format!("{leader} answered {answered} requests in {seconds} s and rejected others: {why}")
+        Some(reason) => {
+            format!("{leader} answered {answered} requests in {seconds} s and rejected others: {reason}")
         }
     })
 }
@@ -181,14 +181,14 @@ mod tests {
         .await;
         let (context, _folder) = with_collector(&[&node], collector.clone());
         let short = Duration::from_millis(200);
-        let why = wait_for_entries(&context, &collector, short).await.unwrap_err().to_string();
-        assert!(why.contains("no node serves"), "{why}");
+        let reason = wait_for_entries(&context, &collector, short).await.unwrap_err().to_string();
+        assert!(reason.contains("no node serves"), "{reason}");
         context.view.saw(0, Role::Active);
         let mut device = TcpStream::connect((Ipv4Addr::LOCALHOST, collector.port())).await.unwrap();
         device.write_all(b"{\"request\":{\"id\":\"somebody\"}}\n").await.unwrap();
         assert!(collector.has("somebody", Duration::from_secs(5)).await);
-        let why = wait_for_entries(&context, &collector, short).await.unwrap_err().to_string();
-        assert!(why.contains("through n1 arrives"), "{why}");
+        let reason = wait_for_entries(&context, &collector, short).await.unwrap_err().to_string();
+        assert!(reason.contains("through n1 arrives"), "{reason}");
         // This entry belongs to the next request.
         let next = *asked.lock().unwrap() + 1;
         device.write_all(format!("{{\"request\":{{\"id\":\"r{next}\"}}}}\n").as_bytes()).await.unwrap();

@@ -60,9 +60,9 @@ impl FaultContext {
                     how
                 }
                 // Another program was faster, or the process has not exited yet.
-                Err(ClusterError::NotApplicable(why)) => {
+                Err(ClusterError::NotApplicable(reason)) => {
                     seen.was_running = true;
-                    why
+                    reason
                 }
                 Err(error) => error.to_string(),
             };
@@ -84,9 +84,9 @@ impl FaultContext {
                     };
                     waited.inspect_err(|_| self.journal_return(node, &seen, false, began))?;
                 }
-                Look::CannotOpen(why) => {
+                Look::CannotOpen(reason) => {
                     self.journal_return(node, &seen, false, began);
-                    return Err(self.give_up(node, why, None));
+                    return Err(self.give_up(node, reason, None));
                 }
                 // The node was not restarted, so a sealed node says nothing about auto-unseal.
                 Look::StaysClosed if seen.was_running => {
@@ -94,9 +94,9 @@ impl FaultContext {
                 }
                 Look::StaysClosed => {
                     self.journal_return(node, &seen, false, began);
-                    let why = format!("{node} did not unseal itself within {} s", OPENS_WITHIN.as_secs());
-                    self.not_back(node, why.clone(), None);
-                    return Err(FaultError::Failed(why));
+                    let reason = format!("{node} did not unseal itself within {} s", OPENS_WITHIN.as_secs());
+                    self.not_back(node, reason.clone(), None);
+                    return Err(FaultError::Failed(reason));
                 }
                 Look::GivenUp => {
                     return Err(FaultError::Failed(format!("the key of {node} stayed unavailable")));
@@ -123,19 +123,19 @@ impl FaultContext {
     }
 
     /// Without a host, a fault may have damaged the node's store, which the judge takes into account.
-    fn give_up(&self, node: &NodeId, why: String, ended: Option<String>) -> FaultError {
+    fn give_up(&self, node: &NodeId, reason: String, ended: Option<String>) -> FaultError {
         if self.cluster.supervised(node).is_some() {
-            return self.stays_down(node, why);
+            return self.stays_down(node, reason);
         }
-        self.not_back(node, why.clone(), ended);
-        FaultError::Failed(why)
+        self.not_back(node, reason.clone(), ended);
+        FaultError::Failed(reason)
     }
 
     /// Why a sealed server that has had its key for a while will stay sealed.
     fn obstacle(&self, node: &NodeId, status: &Value) -> Option<String> {
         if status["initialized"] == false {
-            let why = "it reports that it is not initialised, so its store is empty";
-            return self.cluster.supervised(node).map(|_| why.to_owned());
+            let reason = "it reports that it is not initialised, so its store is empty";
+            return self.cluster.supervised(node).map(|_| reason.to_owned());
         }
         let log = std::fs::read_to_string(self.cluster.files(node).log?).ok()?;
         // An entry goes on in lines that are indented.
@@ -172,9 +172,9 @@ impl FaultContext {
             let tried_for = there_for.unwrap_or_default().min(started.elapsed());
             if tried_for >= TRIES_FOR
                 && self.owns_nodes()
-                && let Some(why) = self.obstacle(node, &status)
+                && let Some(reason) = self.obstacle(node, &status)
             {
-                return Ok(Look::CannotOpen(why));
+                return Ok(Look::CannotOpen(reason));
             }
             if tried_for >= OPENS_WITHIN {
                 return Ok(Look::StaysClosed);

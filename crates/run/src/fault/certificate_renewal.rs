@@ -54,8 +54,8 @@ impl NodeFault for Expire {
         let changed = change(context, node, Validity::Over).await?;
         let at_ms = context.journal.now_ms();
         let evidence = changed.evidence(&before)?;
-        let why = &changed.seen;
-        let evidence = format!("{node}: {evidence} (before: {before}); new connections reject it: {why}");
+        let reason = &changed.seen;
+        let evidence = format!("{node}: {evidence} (before: {before}); new connections reject it: {reason}");
         Ok(Applied { at_ms, evidence })
     }
 
@@ -278,7 +278,7 @@ mod tests {
         let node = NodeId::new("n1");
         for response in [Renew.inject(&context, &node).await, Expire.inject(&context, &node).await] {
             match response {
-                Err(FaultError::NotApplicable(why)) => assert_eq!(why, "n1 has no TLS"),
+                Err(FaultError::NotApplicable(reason)) => assert_eq!(reason, "n1 has no TLS"),
                 other => panic!("{:?}", other.map(|applied| applied.evidence)),
             }
         }

@@ -12,8 +12,8 @@ impl FaultContext {
     /// Must be called before a node is started.
     pub(super) fn may_start(&self, node: &NodeId) -> Result<(), ClusterError> {
         match self.no_way_back() {
-            Some(why) if self.edition_of(node) == UpgradeSide::From => {
-                Err(ClusterError::Failed(format!("{node} stays down: {why}")))
+            Some(reason) if self.edition_of(node) == UpgradeSide::From => {
+                Err(ClusterError::Failed(format!("{node} stays down: {reason}")))
             }
             _ => Ok(()),
         }
@@ -78,8 +78,8 @@ mod tests {
             let started = context.start(&n1).await;
             assert_eq!(started.is_err(), refuses, "{started:?}");
             assert!(context.start(&n2).await.is_ok());
-            if let Err(why) = started {
-                assert!(why.to_string().contains("n2 has led the cluster as openbao"), "{why}");
+            if let Err(error) = started {
+                assert!(error.to_string().contains("n2 has led the cluster as openbao"), "{error}");
             }
         }
     }

@@ -158,15 +158,15 @@ impl LeaseStorm {
             p99_ms: None,
         });
         if count < self.count {
-            let why = format!("only {count} of {} leases could be created in {took:.0?}", self.count);
-            return Err(FaultError::Failed(why));
+            let reason = format!("only {count} of {} leases could be created in {took:.0?}", self.count);
+            return Err(FaultError::Failed(reason));
         }
         if Instant::now() >= end {
-            let why = format!(
+            let reason = format!(
                 "the leases expire after {}, but it took {took:.0?} to create them",
                 Span(end - began)
             );
-            return Err(FaultError::Failed(why));
+            return Err(FaultError::Failed(reason));
         }
         let journal = context.journal.clone();
         let fault = id.to_owned();

@@ -62,7 +62,7 @@ pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<Stri
         let (from, to) = way;
         let asked = requested_impairment(map, way);
         let LinkSighting { sent, arrived, .. } = *sighting;
-        let wrong = |why: String| Err(format!("from {from} to {to}: {why}").into());
+        let wrong = |reason: String| Err(format!("from {from} to {to}: {reason}").into());
         if sent == 0 {
             return wrong("no probe packet could be sent".into());
         }
@@ -199,15 +199,15 @@ mod tests {
                      that are open";
         assert_eq!(found.unwrap(), words);
         let leak = seen(|a, b| if isolated(a, b) { ((a == "n3").into(), 0.1) } else { (100, 0.1) });
-        let why = shows(&map, &before, &leak).unwrap_err();
+        let reason = shows(&map, &before, &leak).unwrap_err();
         assert!(
-            why.to_string().contains("from n3 to n1: 1 of 100 packets arrived, although it is cut"),
-            "{why}"
+            reason.to_string().contains("from n3 to n1: 1 of 100 packets arrived, although it is cut"),
+            "{reason}"
         );
         assert!(leaks(&map, &leak));
         let too_much = seen(|a, b| if isolated(a, b) || a == "n2" { (0, 0.1) } else { (100, 0.1) });
-        let why = shows(&map, &before, &too_much).unwrap_err();
-        assert!(why.to_string().contains("from n2 to n3: only 0 of 100"), "{why}");
+        let reason = shows(&map, &before, &too_much).unwrap_err();
+        assert!(reason.to_string().contains("from n2 to n3: only 0 of 100"), "{reason}");
         assert!(!leaks(&map, &too_much));
         assert!(shows(&map, &before, &before).is_err(), "an undisturbed network shows no cut");
     }
@@ -248,8 +248,8 @@ mod tests {
             |of_each: u32| seen(move |a, b| (if a == "n1" || b == "n1" { of_each } else { 100 }, 0.1));
         assert!(shows(&map, &before, &arriving(91)).unwrap().contains("36 of 400 packets were lost"));
         for of_each in [100, 99, 70] {
-            let why = shows(&map, &before, &arriving(of_each)).unwrap_err();
-            assert!(why.to_string().contains("which does not fit a loss of 10%"), "{why}");
+            let reason = shows(&map, &before, &arriving(of_each)).unwrap_err();
+            assert!(reason.to_string().contains("which does not fit a loss of 10%"), "{reason}");
         }
         assert!(
             is_plausible(5_000, 500, 0.1) && !is_plausible(5_000, 650, 0.1) && !is_plausible(10, 0, 0.01)

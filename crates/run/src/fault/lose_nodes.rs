@@ -30,13 +30,13 @@ impl JointFault for Lose {
 
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
         if nodes.len() >= context.cluster.nodes().len() {
-            let why = "at least one node must survive";
-            return Injected { hit: Vec::new(), applied: Err(why.to_owned()) };
+            let reason = "at least one node must survive";
+            return Injected { hit: Vec::new(), applied: Err(reason.to_owned()) };
         }
         let left = context.cluster.nodes().len() - nodes.len();
         if context.cluster.hosts().is_some() && left <= context.cluster.nodes().len() / 2 {
-            let why = "a recovery file cannot be written there, so a majority must survive";
-            return Injected { hit: Vec::new(), applied: Err(why.to_owned()) };
+            let reason = "a recovery file cannot be written there, so a majority must survive";
+            return Injected { hit: Vec::new(), applied: Err(reason.to_owned()) };
         }
         PerNode(OneLost).inject(context, id, nodes).await
     }
@@ -104,9 +104,9 @@ impl NodeFault for OneLost {
         let had = store.wipe().await.map_err(failed)?;
         let left = store.held().await.map_err(failed)?;
         if had.files == 0 || left.files > 0 {
-            let why =
+            let reason =
                 format!("the store of {node} had {} files and has {} after the wipe", had.files, left.files);
-            return Err(FaultError::Failed(why));
+            return Err(FaultError::Failed(reason));
         }
         let evidence =
             format!("{}; its store, {} files of {} bytes, is empty", killed.evidence, had.files, had.bytes);
@@ -140,8 +140,8 @@ async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, Fault
     let peers = peers(&operator).await?;
     let names: Vec<_> = peers.iter().map(String::as_str).collect();
     if peers.len() != left.len() || !left.iter().all(|node| names.contains(&node.id.as_str())) {
-        let why = format!("after the recovery the cluster's members are {}", names.join(", "));
-        return Err(FaultError::Failed(why));
+        let reason = format!("after the recovery the cluster's members are {}", names.join(", "));
+        return Err(FaultError::Failed(reason));
     }
     let leader = &leader.id;
     let names = names.join(" and ");
@@ -320,7 +320,7 @@ mod tests {
     async fn a_lost_node_has_an_empty_store_and_had_files_before() {
         let setup = setup().await;
         let lost = Lose.inject(&setup.context, "f1", &ids(&["n2"])).await;
-        let evidence = lost.applied.map_err(|why| panic!("{why}")).unwrap().evidence;
+        let evidence = lost.applied.map_err(|error| panic!("{error}")).unwrap().evidence;
         assert_eq!(evidence, "n2: Kill done; its store, 1 files of 5 bytes, is empty");
         let all = Lose.inject(&setup.context, "f0", &ids(&["n1", "n2", "n3"])).await;
         assert!(all.hit.is_empty() && all.applied.err().unwrap().starts_with("at least one node"));

@@ -152,7 +152,7 @@ pub enum FaultError {
 impl From<ClusterError> for FaultError {
     fn from(error: ClusterError) -> Self {
         match error {
-            ClusterError::NotApplicable(why) => FaultError::NotApplicable(why),
+            ClusterError::NotApplicable(reason) => FaultError::NotApplicable(reason),
             other => FaultError::Failed(other.to_string()),
         }
     }

@@ -39,7 +39,7 @@ impl JointFault for Link {
     }
 
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
-        let untouched = |why: String| Injected { hit: Vec::new(), applied: Err(why) };
+        let untouched = |reason: String| Injected { hit: Vec::new(), applied: Err(reason) };
         let (Some(fault), Some(links)) = (&self.fault, context.cluster.links()) else {
             return untouched("this cluster has no network that could be disturbed".into());
         };
@@ -49,12 +49,13 @@ impl JointFault for Link {
         if map.0.is_empty() {
             return untouched(format!("there is no link to disturb among {} nodes", all.len()));
         }
-        let before =
-            match network.proven(ProbeWhen::Before, &LinkMap::default(), &Sightings::new(), ROUNDS_MAX).await
-            {
-                Ok((_, seen)) => seen,
-                Err(why) => return untouched(format!("the network was disturbed before the fault: {why}")),
-            };
+        let before = match network
+            .proven(ProbeWhen::Before, &LinkMap::default(), &Sightings::new(), ROUNDS_MAX)
+            .await
+        {
+            Ok((_, seen)) => seen,
+            Err(reason) => return untouched(format!("the network was disturbed before the fault: {reason}")),
+        };
         let applied = async {
             let at_ms = set(&context.journal, id, links, &map).await.map_err(|error| error.to_string())?;
             let began = Instant::now();
@@ -147,8 +148,8 @@ fn flap_on(context: &FaultContext, id: &str, map: LinkMap, half: Duration, began
                 // A dropped sender also means stop.
                 _ = &mut stopped => return,
             }
-            if let Err(why) = turned(cluster.as_ref(), &journal, &id, map).await {
-                journal.write(Event::HarnessError { reason: format!("{id} stopped flapping: {why}") });
+            if let Err(error) = turned(cluster.as_ref(), &journal, &id, map).await {
+                journal.write(Event::HarnessError { reason: format!("{id} stopped flapping: {error}") });
                 return;
             }
         }
@@ -281,7 +282,7 @@ mod tests {
         let fault = Link::new(Some(cut(Shape::Group)));
         let injected = fault.inject(&context, "f1", &n1()).await;
         assert_eq!(injected.hit, n1());
-        let evidence = injected.applied.unwrap_or_else(|why| panic!("{why}")).evidence;
+        let evidence = injected.applied.unwrap_or_else(|reason| panic!("{reason}")).evidence;
         assert!(evidence.starts_with("cut (black hole), between nodes; by a script; 0 of 400"), "{evidence}");
         let healed = fault.heal(&context, "f1", &n1()).await.unwrap();
         assert!(healed.contains("all 600 arrived in 6 directions"), "{healed}");
@@ -297,14 +298,14 @@ mod tests {
         let fault = Link::new(Some(cut(Shape::Deaf)));
         let (deaf, _links, _folder) = setup(Some(0)).await;
         let injected = fault.inject(&deaf, "f1", &n1()).await;
-        let why = injected.applied.map(|applied| applied.evidence).unwrap_err();
-        assert!(why.contains("100 of 100 packets arrived, although it is cut"), "{why}");
+        let reason = injected.applied.map(|applied| applied.evidence).unwrap_err();
+        assert!(reason.contains("100 of 100 packets arrived, although it is cut"), "{reason}");
         assert_eq!(injected.hit, n1(), "it may have partly taken effect");
 
         let (stuck, _links, _folder) = setup(Some(1)).await;
         assert!(fault.inject(&stuck, "f1", &n1()).await.applied.is_ok());
-        let why = fault.heal(&stuck, "f1", &n1()).await.unwrap_err().to_string();
-        assert!(why.contains("only 0 of 100 packets arrived"), "{why}");
+        let reason = fault.heal(&stuck, "f1", &n1()).await.unwrap_err().to_string();
+        assert!(reason.contains("only 0 of 100 packets arrived"), "{reason}");
     }
 
     #[tokio::test]
@@ -324,7 +325,8 @@ mod tests {
         let impairment = Impairment { delay: Span::from_ms(50), loss: 0.2, ..Impairment::default() };
         let fault = Link::new(Some(LinkFault { impairment, ..cut(Shape::Every) }));
         assert_eq!(fault.needs(), [Ability::SlowPeers, Ability::LosePackets]);
-        let applied = fault.inject(&context, "f1", &n1()).await.applied.unwrap_or_else(|why| panic!("{why}"));
+        let applied =
+            fault.inject(&context, "f1", &n1()).await.applied.unwrap_or_else(|reason| panic!("{reason}"));
         assert!(applied.evidence.contains("packets arrived 50.0 to 50.0 ms later"), "{}", applied.evidence);
         assert!(applied.evidence.contains("80 of 400 packets were lost"), "{}", applied.evidence);
     }
@@ -362,7 +364,7 @@ mod tests {
         keep_seeing(&context, 0, Role::Unreachable);
         // The two observers report different roles. One report of an unreachable node is enough.
         let injected = waiting.await;
-        let evidence = injected.applied.unwrap_or_else(|why| panic!("{why}")).evidence;
+        let evidence = injected.applied.unwrap_or_else(|reason| panic!("{reason}")).evidence;
         assert!(evidence.contains("n1 seen unreachable"), "{evidence}");
     }
 

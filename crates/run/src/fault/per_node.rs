@@ -51,11 +51,11 @@ impl<F: NodeFault> JointFault for PerNode<F> {
                     moments_ms.push(applied.at_ms);
                     evidence.push(applied.evidence);
                 }
-                Err(FaultError::NotApplicable(why)) => error.push(why),
-                Err(FaultError::Failed(why)) => {
+                Err(FaultError::NotApplicable(reason)) => error.push(reason),
+                Err(FaultError::Failed(reason)) => {
                     // The fault may have partly taken effect, so this node is healed with the others.
                     hit.push(node.clone());
-                    error.push(why);
+                    error.push(reason);
                 }
             }
         }

@@ -106,7 +106,7 @@ impl NodeFault for DiskErrors {
         // Its open files stay on the failed file system, so the server has to start again.
         let ended = match context.signal(node, Signal::Kill).await {
             Ok(_) => "it still ran, and was killed".to_owned(),
-            Err(FaultError::NotApplicable(why)) => why,
+            Err(FaultError::NotApplicable(reason)) => reason,
             Err(error) => return Err(error),
         };
         remount(context, node).await?;

@@ -119,9 +119,9 @@ async fn until_failure<'h>(
         loop {
             let period = sleep(probe.period.0);
             let checked = timeout(probe.timeout.0, check(node, server, probe)).await;
-            if let Err(why) = checked.unwrap_or_else(|_| Err("no response in time".into())) {
+            if let Err(error) = checked.unwrap_or_else(|_| Err("no response in time".into())) {
                 let name = if is_startup { "startup" } else { "liveness" };
-                probed.failure = Some(format!("its {name} probe failed ({why})"));
+                probed.failure = Some(format!("its {name} probe failed ({error})"));
                 failures += 1;
                 if failures >= probe.failures {
                     return Some(probe);

@@ -53,7 +53,7 @@ impl JointFault for RotateAudit {
         }
         let mut injected = PerNode(RotateOnNode).inject(context, id, &auditing).await;
         if let Ok(applied) = &mut injected.applied {
-            applied.evidence.extend(left_out.iter().flat_map(|why| ["; ", why]));
+            applied.evidence.extend(left_out.iter().flat_map(|reason| ["; ", reason]));
         }
         injected
     }
@@ -208,7 +208,9 @@ mod tests {
         let server = Scripted::start(|_, _| None).await;
         let (context, _folder) = context(&[&server], None);
         match RotateOnNode.inject(&context, &NodeId::new("n1")).await {
-            Err(FaultError::NotApplicable(why)) => assert!(why.contains("n1 has no audit file"), "{why}"),
+            Err(FaultError::NotApplicable(reason)) => {
+                assert!(reason.contains("n1 has no audit file"), "{reason}")
+            }
             other => panic!("{:?}", other.map(|applied| applied.evidence)),
         }
     }

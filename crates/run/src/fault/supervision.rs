@@ -41,21 +41,21 @@ impl FaultContext {
         let policy = policy.unwrap_or_default();
         let Some(delay) = policy.next_delay(starts, began.elapsed()) else {
             let often = if starts.len() == 1 { String::new() } else { format!(" {} times", starts.len()) };
-            let why =
+            let reason =
                 format!("it exited{often}, and the restart policy {} allows no further start", policy.name);
-            return Err(self.stays_down(node, why));
+            return Err(self.stays_down(node, reason));
         };
         tokio::time::sleep(delay).await;
         Ok(())
     }
 
     /// Records that a node needs a person, whatever else goes on.
-    pub(super) fn stays_down(&self, node: &NodeId, why: String) -> FaultError {
+    pub(super) fn stays_down(&self, node: &NodeId, reason: String) -> FaultError {
         self.cluster.supervised(node).inspect(|server| server.stays_down.store(true, Ordering::Relaxed));
         let said = self.cluster.files(node).last_words();
-        let failure = RecoveryFailure { node: node.clone(), why: why.clone(), ended: None, said };
+        let failure = RecoveryFailure { node: node.clone(), why: reason.clone(), ended: None, said };
         self.journal.write(Event::StaysDown(failure));
-        FaultError::Failed(why)
+        FaultError::Failed(reason)
     }
 
     /// Whether waiting for the whole cluster is in vain.

@@ -138,7 +138,7 @@ impl Cluster for Obedient {
     async fn start(&self, node: &NodeId) -> Result<String, ClusterError> {
         match self.starts.clone() {
             Some(Ok(evidence)) => Ok(evidence),
-            Some(Err(why)) => Err(ClusterError::NotApplicable(why)),
+            Some(Err(error)) => Err(ClusterError::NotApplicable(error)),
             None => Err(ClusterError::Failed(format!("{node} does not start"))),
         }
     }

@@ -19,9 +19,9 @@ impl NodeFault for Replace {
 
     async fn inject(&self, context: &FaultContext, node: &NodeId) -> Result<Applied, FaultError> {
         if self.edition == UpgradeSide::From
-            && let Some(why) = context.no_way_back()
+            && let Some(reason) = context.no_way_back()
         {
-            return Err(FaultError::NotApplicable(format!("{node} is not downgraded: {why}")));
+            return Err(FaultError::NotApplicable(format!("{node} is not downgraded: {reason}")));
         }
         // A node that has exited by itself is replaced too, but cannot report its version.
         let before = match context.cluster.ended(node).await {
@@ -71,8 +71,8 @@ impl FaultContext {
         let expected = self.version_after(side)?;
         self.journal.write(Event::NodeVersion { node: node.clone(), version: version.clone() });
         if version != expected {
-            let why = format!("{node} came back with version {version} instead of {expected}");
-            return Err(FaultError::Failed(why));
+            let reason = format!("{node} came back with version {version} instead of {expected}");
+            return Err(FaultError::Failed(reason));
         }
         Ok(version)
     }

@@ -135,7 +135,7 @@ fn scaled(extras: &RuleExtras, scale: f64) -> Result<RuleExtras, RunError> {
     let mut extras = extras.clone();
     for rule in &mut extras.recordings {
         rule.expr = scaled_expression(&rule.expr, scale, WINDOW_MIN)
-            .map_err(|why| RunError::SetUp(format!("recording rule {}: {why}", rule.record)))?;
+            .map_err(|error| RunError::SetUp(format!("recording rule {}: {error}", rule.record)))?;
     }
     for span in extras.options.values_mut().filter_map(|options| options.keep_firing_for.as_mut()) {
         *span = Span(span.0.mul_f64(scale));
@@ -147,7 +147,7 @@ fn scaled(extras: &RuleExtras, scale: f64) -> Result<RuleExtras, RunError> {
 fn loaded(rule: &AlertRule, scale: f64) -> Result<Vec<LoadedRule>, RunError> {
     let one = |(form, expr): (_, &str)| {
         let expr = scaled_expression(expr, scale, WINDOW_MIN)
-            .map_err(|why| RunError::SetUp(format!("alert {}: {why}", rule.name)))?;
+            .map_err(|error| RunError::SetUp(format!("alert {}: {error}", rule.name)))?;
         let documented_wait_ms = rule.wait.as_ms();
         let wait_ms = documented_wait_ms * scale;
         Ok(LoadedRule { alert: rule.name.clone(), form, expr, wait_ms, documented_wait_ms })

@@ -128,10 +128,10 @@ mod tests {
             members.check(3, &scenario, AttachSource::File).is_ok()
                 && members.check(4, &scenario, AttachSource::File).is_ok()
         );
-        let why = members.check(1, &scenario, AttachSource::File).unwrap_err().to_string();
-        assert!(why.starts_with("the cluster has 3 voters and the file names 1 node:"), "{why}");
-        let why = members.check(5, &scenario, AttachSource::File).unwrap_err().to_string();
-        assert!(why.starts_with("the cluster has 4 members and the file names 5 nodes:"), "{why}");
+        let reason = members.check(1, &scenario, AttachSource::File).unwrap_err().to_string();
+        assert!(reason.starts_with("the cluster has 3 voters and the file names 1 node:"), "{reason}");
+        let reason = members.check(5, &scenario, AttachSource::File).unwrap_err().to_string();
+        assert!(reason.starts_with("the cluster has 4 members and the file names 5 nodes:"), "{reason}");
         scenario.timeline = vec![Step::plain(Span::default(), FaultKind::Kill, Target::Minority, None)];
         assert!(members.check(3, &scenario, AttachSource::File).is_ok());
         assert!(

@@ -27,9 +27,9 @@ pub(super) async fn check_services(
         let step =
             match (check_service(service, cluster.cluster_id(), patience, cluster.source()).await, is_used) {
                 (Ok(()), true) => format!("{route} leads to this cluster"),
-                (Err(why), true) => return Err(RunError::SetUp(why.into())),
+                (Err(error), true) => return Err(RunError::SetUp(error.into())),
                 (Ok(()), false) => format!("{route} is not measured: no load has this route"),
-                (Err(why), false) => format!("{route} is not measured, and {why}"),
+                (Err(error), false) => format!("{route} is not measured, and {error}"),
             };
         steps.step(&step, began.elapsed());
     }

@@ -69,15 +69,15 @@ impl Survey {
     /// What the report must say about how health was judged.
     pub fn remark(&self) -> Option<String> {
         let HealthSource::Nodes { lists_standbys, .. } = self.source else { return None };
-        let why = match &self.storage {
+        let reason = match &self.storage {
             Some(storage) => format!("the storage is {storage}, which has no autopilot"),
             None => "autopilot cannot be read with this token".to_owned(),
         };
         Some(if lists_standbys {
-            format!("{why}: health is taken from sys/health and sys/ha-status")
+            format!("{reason}: health is taken from sys/health and sys/ha-status")
         } else {
             format!(
-                "{why}: health is taken from sys/health and a request through each node; without \
+                "{reason}: health is taken from sys/health and a request through each node; without \
                  sys/ha-status it is not known whether the run knows every node"
             )
         })
@@ -235,7 +235,7 @@ mod tests {
 
     #[test]
     fn an_upgrade_is_refused_unless_every_node_is_known_to_survive_it() {
-        for (versions, to, may_move, why) in [
+        for (versions, to, may_move, reason) in [
             (&["1.15.6"][..], "openbao@2.7.2", false, "the nodes are vault and would become openbao"),
             (&["2.7.1", "1.15.6"], "openbao@2.7.2", false, "the nodes are vault"),
             (&["1.15.6"], "openbao@2.7.2", true, ""),
@@ -246,15 +246,18 @@ mod tests {
             (&["1.20.4+ent"], "vault@1.21.1+ent", false, ""),
         ] {
             let refused = refusal(&survey(versions), to, may_move);
-            assert!(refused.contains(why) && refused.is_empty() == why.is_empty(), "{versions:?}: {refused}");
+            assert!(
+                refused.contains(reason) && refused.is_empty() == reason.is_empty(),
+                "{versions:?}: {refused}"
+            );
         }
     }
 
     #[test]
     fn enterprise_is_upgraded_only_while_migration_is_known_to_be_off() {
-        for (migration_disabled, why) in [(Some(false), "migration is on"), (None, "let the token read")] {
+        for (migration_disabled, reason) in [(Some(false), "migration is on"), (None, "let the token read")] {
             let survey = Survey { migration_disabled, ..survey(&["1.20.4+ent"]) };
-            assert!(refusal(&survey, "vault@1.21.1+ent", false).contains(why));
+            assert!(refusal(&survey, "vault@1.21.1+ent", false).contains(reason));
         }
         let community = Survey { migration_disabled: None, ..survey(&["1.20.4"]) };
         assert_eq!(refusal(&community, "vault@1.21.1", false), "");

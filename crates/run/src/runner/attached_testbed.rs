@@ -67,8 +67,8 @@ impl Attached {
         let cluster = AttachCluster::attach(&file, &folder.private(), &here, None)
             .await
             .map_err(BootstrapError::from)?;
-        if let Consent::Mismatch(why) = cluster.standing() {
-            return Err(RunError::SetUp(why.clone()));
+        if let Consent::Mismatch(reason) = cluster.standing() {
+            return Err(RunError::SetUp(reason.clone()));
         }
         let errors = unready_of(file.source(), cluster.nodes()).await;
         if !errors.is_empty() {
@@ -153,9 +153,9 @@ impl Attached {
 
         self.check_members(scenario, &operator, &access.root_token, steps).await?;
         if let Some(there) = find_ours(&operator).await?.iter().find(|made| made.name().starts_with(prefix)) {
-            let why =
+            let reason =
                 format!("{} already exists from a run with the same id: start the run again", there.name());
-            return Err(RunError::SetUp(why));
+            return Err(RunError::SetUp(reason));
         }
         check_services(&self.cluster, scenario, steps).await?;
         let logins = choose_logins(&self.cluster, &operator, scenario, steps).await?;
@@ -335,9 +335,9 @@ mod tests {
             made: ResourceLog::open(&made_file(&private)).unwrap(),
             watchdog: Arc::default(),
         };
-        let why = attached.tear_down_within(Duration::from_secs(1)).await.unwrap_err().to_string();
+        let reason = attached.tear_down_within(Duration::from_secs(1)).await.unwrap_err().to_string();
         for part in ["within 1 s", "may be left: kill of n1", "run `vaultquake clean "] {
-            assert!(why.contains(part), "{why}");
+            assert!(reason.contains(part), "{reason}");
         }
     }
 }

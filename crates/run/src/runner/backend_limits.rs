@@ -35,7 +35,7 @@ pub fn refusal_on(backend: SuiteBackend, scenario: &Scenario, server: &Server) -
             "HashiCorp Vault has no static seal; only OpenBao has one",
         ),
     ];
-    let limit = limits.into_iter().find_map(|(applies, why)| applies.then(|| why.to_owned()));
+    let limit = limits.into_iter().find_map(|(applies, reason)| applies.then(|| reason.to_owned()));
     limit.or_else(|| lacking_ability(backend, scenario))
 }
 

@@ -197,6 +197,6 @@ pub(super) async fn read_configuration(node: &Node, token: &str, journal: &Journ
 }
 
 /// A missing node is not a harness error. The comparison is missing, and everything else continues.
-fn not_compared(what: &str, why: impl Display, journal: &Journal) {
-    journal.write(Event::NotCompared { what: what.to_owned(), reason: why.to_string() });
+fn not_compared(what: &str, reason: impl Display, journal: &Journal) {
+    journal.write(Event::NotCompared { what: what.to_owned(), reason: reason.to_string() });
 }

@@ -21,7 +21,7 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, nodes: Nodes) -> Result<()
     let Some(step) = scenario.possible_steps().find(|step| !step.fault.failing_disks().is_empty()) else {
         return Ok(());
     };
-    let (backend, why) = match nodes {
+    let (backend, reason) = match nodes {
         _ if scenario.deployment.hosts.are_used() && !step.disturbs_storage() => return Ok(()),
         Nodes::Processes | Nodes::Copies => ("process", lacks_loop_disks()),
         Nodes::Containers => ("docker", lacks_loop_disks()),
@@ -30,8 +30,8 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, nodes: Nodes) -> Result<()
             Some("the disks of an attached cluster are never touched; use --backend process".into()),
         ),
     };
-    let Some(why) = why else { return Ok(()) };
-    Err(RunError::Unsupported { backend, what: format!("`{}` needs to mount disks: {why}", step.fault) })
+    let Some(reason) = reason else { return Ok(()) };
+    Err(RunError::Unsupported { backend, what: format!("`{}` needs to mount disks: {reason}", step.fault) })
 }
 
 /// A real cluster was set up long before its power fails, so only what the load writes may be lost.

@@ -25,12 +25,12 @@ pub(super) async fn place(
     account: &Account,
 ) -> Result<HostedNodes> {
     let mut small_disks = Vec::new();
-    if let Some(why) = lacks_loop_disks() {
+    if let Some(reason) = lacks_loop_disks() {
         small_disks = crate::fault::disk_needs(&scenario.timeline);
         account.note(scenario.has_fault(FaultKind::PowerLoss).then(|| {
             let done = format!(
                 "The power loss ended the servers and emptied their memory, but did not reach the disks: \
-                 {why}."
+                 {reason}."
             );
             FileDifference::minor(
                 done,
@@ -57,18 +57,21 @@ pub(super) async fn place(
         Ok(nodes)
     };
     let file = &scenario.deployment.hosts.listed[0].config[0].path;
-    placing.await.map_err(|why| account.cannot_host(file, &why))
+    placing.await.map_err(|reason| account.cannot_host(file, &reason))
 }
 
 /// Without hosts, the nodes would restart with their old files.
 pub(super) fn refuse_unsupported(scenario: &Scenario) -> Result<(), RunError> {
-    let why = match &scenario.deployment.hosts.placement {
+    let reason = match &scenario.deployment.hosts.placement {
         _ if !scenario.deployment.hosts.has_next_config() => return Ok(()),
         Placement::OnHosts => return Ok(()),
-        Placement::Rewritten(why) => why,
+        Placement::Rewritten(reason) => reason,
         Placement::Unset => "only `vaultquake run` starts them",
     };
-    Err(RunError::Unsupported { backend: "process", what: format!("`next_config` needs hosts, and {why}") })
+    Err(RunError::Unsupported {
+        backend: "process",
+        what: format!("`next_config` needs hosts, and {reason}"),
+    })
 }
 
 /// Does for nodes on hosts what [`vaultquake_cluster::launch::start`] does for others.

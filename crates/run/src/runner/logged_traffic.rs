@@ -35,7 +35,7 @@ pub(super) async fn prepare(run: &Run<'_>, leader: &Node, token: &str) -> Result
         runtime.block_on(stop.race(Playlist::prepare(&server, &files, reach, progress.as_ref()))).transpose()
     });
     let prepared = preparing.await.unwrap_or_else(|error| Err(error.into()));
-    prepared.map_err(|why| RunError::SetUp(format!("--audit-log: {why}")))
+    prepared.map_err(|reason| RunError::SetUp(format!("--audit-log: {reason}")))
 }
 
 /// Moves the tracks into the engine, and adds their loads to the plan and to `run.json`.
@@ -57,11 +57,11 @@ pub(super) fn add_loads(
         )));
     }
     if rate > RATE_MAX {
-        let why =
+        let reason =
             format!("--audit-log: {rate:.0} requests per second are more than {RATE_MAX:.0}; lower --speed");
-        return Err(RunError::SetUp(why));
+        return Err(RunError::SetUp(reason));
     }
-    let unreadable = |why: String| RunError::SetUp(format!("run.json: {why}"));
+    let unreadable = |reason: String| RunError::SetUp(format!("run.json: {reason}"));
     let stored =
         std::fs::read(folder.root().join("run.json")).map_err(|error| unreadable(error.to_string()))?;
     let mut info: RunInfo = serde_json::from_slice(&stored).map_err(|error| unreadable(error.to_string()))?;

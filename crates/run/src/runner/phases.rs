@@ -313,13 +313,13 @@ mod tests {
         let (faults, _folder) = context(&[&server, &server], None);
         let scenario = |route| RunBuilder::new().load("kv2.read", route, 1.0).build().info.scenario;
         assert!(check_abilities(&scenario("n2"), faults.cluster.as_ref()).is_ok());
-        let why = refused(check_abilities(&scenario("vault-3"), faults.cluster.as_ref()));
-        assert!(why.contains("vault-3") && why.contains("n1, n2"), "{why}");
+        let reason = refused(check_abilities(&scenario("vault-3"), faults.cluster.as_ref()));
+        assert!(reason.contains("vault-3") && reason.contains("n1, n2"), "{reason}");
     }
 
     #[test]
     fn the_error_always_names_what_was_left_behind() {
-        let failed = |why: &str| Err(RunError::SetUp(why.to_owned()));
+        let failed = |reason: &str| Err(RunError::SetUp(reason.to_owned()));
         let unsupported = Err(RunError::Unsupported { backend: "attach", what: "kill".into() });
         for before in [Ok(()), unsupported] {
             assert_eq!(refused(with_cleanup_error(before, failed("left behind"))), "left behind");

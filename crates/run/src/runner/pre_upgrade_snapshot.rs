@@ -27,10 +27,10 @@ pub(super) async fn snapshot_first(faults: &FaultContext, folder: &RunFolder, st
     }
     let event = match take(faults, folder).await {
         Ok(taken) => taken,
-        Err(why) => {
-            let reason = format!("no snapshot before the upgrade, so no node was replaced: {why}");
+        Err(error) => {
+            let reason = format!("no snapshot before the upgrade, so no node was replaced: {error}");
             stop.ask(StopReason::Aborted(reason));
-            SnapshotFirst { trouble: Some(why.into()), ..SnapshotFirst::default() }
+            SnapshotFirst { trouble: Some(error.into()), ..SnapshotFirst::default() }
         }
     };
     faults.journal.write(Event::SnapshotFirst(event));

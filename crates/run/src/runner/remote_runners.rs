@@ -22,8 +22,10 @@ pub(super) async fn remote_runners(
         // The command is the user's, so its output may contain anything.
         let name = format!("runner-{number}.log");
         let log = File::create(folder.private().join(&name));
-        let failed = move |why: String| {
-            RunError::SetUp(format!("runner {number} did not start: {why}; its output is in private/{name}"))
+        let failed = move |reason: String| {
+            RunError::SetUp(format!(
+                "runner {number} did not start: {reason}; its output is in private/{name}"
+            ))
         };
         let mut shell = Command::new("sh");
         shell.args(["-c", command]).env("VQ_PROGRAM", exe).stdin(Stdio::piped()).stdout(Stdio::piped());

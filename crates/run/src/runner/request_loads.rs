@@ -33,9 +33,9 @@ pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunErr
                 .into(),
         )
     } else if reviews_tokens && BackendKind::from_name(backend) != BackendKind::Process {
-        let why =
+        let reason =
             "its nodes cannot reach the API that reviews tokens, which listens on this machine's loopback";
-        Some(format!("`kubernetes.login` needs the backend `process`: {why}"))
+        Some(format!("`kubernetes.login` needs the backend `process`: {reason}"))
     } else {
         let mut requests =
             scenario.requests().filter(|_| testbed.is_attached()).flat_map(|(_, first)| first.with_effects());
@@ -60,12 +60,12 @@ pub(super) async fn prepare(
     let load_client = load_client.waiting_for_quotas();
     for (index, load) in scenario.load.iter().enumerate() {
         let failed =
-            |why: String| RunError::SetUp(format!("the load `{}`: {why}", scenario.load_name(index)));
+            |reason: String| RunError::SetUp(format!("the load `{}`: {reason}", scenario.load_name(index)));
         if load.workload.is_preset() && !presets.contains_key(&load.workload) {
             let ttl = scenario.load_options(index).and_then(|options| options.token_ttl);
             let preset =
                 Preset::new(load.workload, ttl.unwrap_or(scenario.blueprint.approle.token_ttl)).await;
-            presets.insert(load.workload, preset.map_err(|why| failed(why.into()))?);
+            presets.insert(load.workload, preset.map_err(|reason| failed(reason.into()))?);
         }
         let options = scenario.load_options(index);
         let preset = presets.get(&load.workload);
@@ -87,7 +87,9 @@ pub(super) async fn prepare(
         for setup in &spec.setup {
             if !written.contains(setup) {
                 let done = patiently(|| write(&operator, setup)).await;
-                done.map_err(|why| failed(format!("its setup of {} failed: {}", setup.write, clean(&why))))?;
+                done.map_err(|reason| {
+                    failed(format!("its setup of {} failed: {}", setup.write, clean(&reason)))
+                })?;
                 written.push(setup.clone());
             }
         }
@@ -95,11 +97,11 @@ pub(super) async fn prepare(
         let certificate = preset.and_then(|it| it.certificate.clone());
         let work = RequestWork::new(engine.keys.clone(), &spec, size, certificate);
         let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN)).await;
-        tried.map_err(|why| {
+        tried.map_err(|reason| {
             let method = spec.method.name();
             let path = &spec.path;
-            let help = if preset.is_some() { "" } else { way_out(&why, spec.bearer) };
-            failed(format!("{method} {path} does not succeed before the load: {}{help}", clean(&why)))
+            let help = if preset.is_some() { "" } else { way_out(&reason, spec.bearer) };
+            failed(format!("{method} {path} does not succeed before the load: {}{help}", clean(&reason)))
         })?;
         engine.set_request(index, work);
     }
@@ -132,7 +134,7 @@ async fn patiently<F: Future<Output = Result<()>>>(attempt: impl Fn() -> F) -> R
     let began = Instant::now();
     loop {
         match attempt().await {
-            Err(why) if may_pass(&why) && began.elapsed() < READY_WITHIN => {
+            Err(error) if may_pass(&error) && began.elapsed() < READY_WITHIN => {
                 tokio::time::sleep(TRIED_EVERY).await
             }
             done => return done,

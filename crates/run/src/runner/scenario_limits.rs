@@ -41,7 +41,7 @@ mod tests {
         scenario.blueprint.approle.token_max_ttl = Some(Span::from_secs(3600));
         assert!(check_scenario(&scenario).is_ok());
         scenario.steady = Span::from_secs(3590);
-        let why = check_scenario(&scenario).unwrap_err().to_string();
-        assert!(why.contains("token_max_ttl"), "{why}");
+        let reason = check_scenario(&scenario).unwrap_err().to_string();
+        assert!(reason.contains("token_max_ttl"), "{reason}");
     }
 }

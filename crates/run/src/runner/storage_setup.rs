@@ -33,9 +33,9 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: No
         Nodes::Attached => {
             let is_changed = scenario.deployment.asynchronous_commit
                 || scenario.timeline.iter().any(|step| step.disturbs_storage());
-            let why =
+            let reason =
                 "the storage of an attached cluster is never changed or disturbed: use --backend process";
-            ("attach", is_changed.then(|| why.to_owned()))
+            ("attach", is_changed.then(|| reason.to_owned()))
         }
     };
     let conflict = || scenario.storage_conflicts().first().map(ToString::to_string);
@@ -75,7 +75,7 @@ mod tests {
     fn what_cannot_work_is_refused_with_the_reason() {
         let lose = (FaultKind::Lose, Target::Follower);
         let kill = (FaultKind::Kill, Target::Storage);
-        for (storage, product, nodes, (fault, target), why) in [
+        for (storage, product, nodes, (fault, target), reason) in [
             (Storage::Consul, "vault", Nodes::Processes, kill.clone(), ""),
             (Storage::Raft, "openbao", Nodes::Containers, lose.clone(), ""),
             (Storage::Consul, "openbao", Nodes::Processes, kill.clone(), "only HashiCorp Vault"),
@@ -91,7 +91,10 @@ mod tests {
             let server = Server { product: product.into(), version: "2.0.1".into() };
             let refused = refuse_unsupported(&scenario, &server, nodes).err().map(|error| error.to_string());
             let refused = refused.unwrap_or_default();
-            assert!(refused.contains(why) && refused.is_empty() == why.is_empty(), "{why}: {refused}");
+            assert!(
+                refused.contains(reason) && refused.is_empty() == reason.is_empty(),
+                "{reason}: {refused}"
+            );
         }
     }
 }

@@ -65,10 +65,10 @@ pub async fn keep_alive(
         tokio::time::sleep(ttl / 2).await;
         let due = Instant::now();
         for tenant in &tenants {
-            while let Err(why) = renew(cluster.as_ref(), &view, tenant).await {
+            while let Err(error) = renew(cluster.as_ref(), &view, tenant).await {
                 if due.elapsed() > ttl / 2 {
                     let tenant = &tenant.tenant_id;
-                    let reason = format!("the token of tenant {tenant} could not be renewed: {why}");
+                    let reason = format!("the token of tenant {tenant} could not be renewed: {error}");
                     journal.write(Event::HarnessError { reason });
                     return;
                 }
@@ -116,7 +116,7 @@ mod tests {
         let mut scenario = vaultquake_model::testing::steady_run().build().info.scenario;
         scenario.steady = Span::from_secs(8 * 3600);
         scenario.deployment.stretched_to = Some(scenario.steady);
-        for (own_s, most_s, why) in [
+        for (own_s, most_s, reason) in [
             (0, 90_000, ""),
             (90_000, 90_000, ""),
             (3600, 90_000, "expires in 1h"),
@@ -127,7 +127,7 @@ mod tests {
             let client = Client::new(&server.endpoint).unwrap();
             let refusal = check_token_lives(&scenario, &client, &client).await.err();
             let refusal = refusal.map(|error| error.to_string()).unwrap_or_default();
-            assert!(refusal.contains(why) && refusal.is_empty() == why.is_empty(), "{refusal}");
+            assert!(refusal.contains(reason) && refusal.is_empty() == reason.is_empty(), "{refusal}");
         }
     }
 

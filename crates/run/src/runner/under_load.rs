@@ -220,7 +220,7 @@ impl Run<'_> {
             let noted =
                 observe::note_authority(&load_clients[leader].waiting_for_quotas(), &mounts.pki, journal)
                     .await;
-            noted.map_err(|why| RunError::SetUp(format!("the certificate authority: {why}")))?;
+            noted.map_err(|error| RunError::SetUp(format!("the certificate authority: {error}")))?;
         }
         Ok(())
     }
@@ -434,8 +434,8 @@ impl Run<'_> {
                 actions::run(acting, scenario, stop, progress.as_ref()),
             );
         }
-        if let Some(StopReason::Aborted(why) | StopReason::Trouble(why)) = stop.reason() {
-            progress.note(&format!("stopping early: {why}"));
+        if let Some(StopReason::Aborted(reason) | StopReason::Trouble(reason)) = stop.reason() {
+            progress.note(&format!("stopping early: {reason}"));
         }
     }
 

@@ -55,8 +55,8 @@ impl Account {
     }
 
     /// The site cannot be built as a file needs it.
-    pub fn cannot_host(&self, file: &Path, why: &Error) -> Error {
-        self.fail(file, &why.to_string(), "")
+    pub fn cannot_host(&self, file: &Path, reason: &Error) -> Error {
+        self.fail(file, &reason.to_string(), "")
     }
 
     #[cfg(test)]

@@ -138,7 +138,7 @@ impl HostedNodes {
     pub fn provide_stored_audit(&self, devices: &serde_json::Value) -> Result<()> {
         let provided =
             self.nodes.iter().try_for_each(|node| self.audit().provide_stored(&node.process.host, devices));
-        provided.map_err(|why| self.site.account.cannot_host(self.nodes[0].config.path(), &why))
+        provided.map_err(|error| self.site.account.cannot_host(self.nodes[0].config.path(), &error))
     }
 
     /// Lets each node reach a service of the run at the address that it has on this machine's loopback.

@@ -86,7 +86,7 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
         !deployment.from_snapshot && !scenario.actions.is_empty() || scenario.requests().next().is_some();
     // A twin is filled in each run, which is slower.
     let has_saved_store = deployment.fill.is_some() && deployment.twin.is_none();
-    for (applies, why) in [
+    for (applies, reason) in [
         (scenario.blueprint.seal.kind != config.seal_kind(), "the scenario names another seal"),
         (scenario.server.trailing_logs.is_some(), "the scenario shortens Raft's log"),
         (has_saved_store, "the filled store has Vaultquake's addresses"),
@@ -104,7 +104,7 @@ fn check_scenario(scenario: &Scenario) -> Result<()> {
         ),
     ] {
         if applies {
-            bail!("{why}");
+            bail!("{reason}");
         }
     }
     Ok(())

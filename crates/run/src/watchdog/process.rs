@@ -160,13 +160,13 @@ mod tests {
         watchdog.check().unwrap();
         watchdog.pipe = None;
         let until = Instant::now() + Duration::from_secs(5);
-        let why = loop {
+        let reason = loop {
             match watchdog.check() {
                 Ok(()) => assert!(Instant::now() < until, "its exit is not noticed"),
-                Err(why) => break why,
+                Err(reason) => break reason,
             }
         };
-        assert!(why.contains("exit status: 7"), "{why}");
+        assert!(reason.contains("exit status: 7"), "{reason}");
     }
 
     #[test]

@@ -253,7 +253,7 @@ mod tests {
 
     #[test]
     fn unsafe_values_are_refused_and_not_quoted() {
-        for (hooks, why) in [
+        for (hooks, reason) in [
             ("hunter2", "no ready-made hooks of this name"),
             ("{ use: hunter2 }", "no ready-made hooks of this name"),
             ("{ use: systemd-over-ssh, user: 'a;hunter2' }", "this `user` cannot stand in a hook"),
@@ -269,7 +269,7 @@ mod tests {
             ("{ kil: hunter2 }", "did you mean `kill`?"),
         ] {
             let message = parse(NODES, hooks).unwrap_err();
-            assert!(message.contains(why) && !message.contains("hunter2"), "{hooks}: {message}");
+            assert!(message.contains(reason) && !message.contains("hunter2"), "{hooks}: {message}");
         }
     }
 

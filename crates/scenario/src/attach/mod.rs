@@ -226,8 +226,12 @@ pub(super) fn file(checker: &mut ErrorCollector, key: &str, wanted: &str, text: 
     if value.is_empty() {
         checker.error(text, "the path is empty", "write one, or remove the key");
     }
-    let path = at_home(PathBuf::from(value)).unwrap_or_else(|why| {
-        checker.error(text, format!("`{key}`: {why}"), "a relative path starts at the folder of this file");
+    let path = at_home(PathBuf::from(value)).unwrap_or_else(|reason| {
+        checker.error(
+            text,
+            format!("`{key}`: {reason}"),
+            "a relative path starts at the folder of this file",
+        );
         PathBuf::new()
     });
     let path = checker.source.folder().join(path);

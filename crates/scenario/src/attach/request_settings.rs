@@ -85,14 +85,14 @@ mod tests {
 
     #[test]
     fn invalid_settings_are_refused_without_being_quoted() {
-        for (more, why) in [
+        for (more, reason) in [
             ("tls_server_name: https://hunter2", "name in a certificate"),
             ("namespace: hunter2 hunter2", "not a valid namespace"),
             ("headers: { X-Vault-Token: hunter2 }", "is read from `token_file`"),
             ("headers: { 'X Team': hunter2 }", "this is not a valid header"),
         ] {
             let message = parse(more).unwrap_err();
-            assert!(message.contains(why) && !message.contains("hunter2"), "{message}");
+            assert!(message.contains(reason) && !message.contains("hunter2"), "{message}");
         }
     }
 }

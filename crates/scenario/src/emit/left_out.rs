@@ -54,7 +54,7 @@ impl Written {
 /// The comment for the top of the file. `nodes` is the number in the blueprint.
 pub(super) fn comments(inventory: &Inventory, written: &Written, nodes: u8) -> String {
     let mut left: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    let mut add = |why, what: String| left.entry(why).or_default().push(what);
+    let mut add = |reason, what: String| left.entry(reason).or_default().push(what);
     for resource in inventory.things.iter().filter(|resource| !written.has(resource)) {
         add(why_not(resource), name(resource));
     }
@@ -94,11 +94,12 @@ pub(super) fn comments(inventory: &Inventory, written: &Written, nodes: u8) -> S
         let voters = inventory.nodes.map_or("not known".to_owned(), |voters| voters.to_string());
         add("the number of nodes, for which an example is written", voters);
     }
-    for (why, what) in ALWAYS {
-        what.split(", ").for_each(|what| add(why, what.to_owned()));
+    for (reason, what) in ALWAYS {
+        what.split(", ").for_each(|what| add(reason, what.to_owned()));
     }
     left.values_mut().for_each(Vec::dedup);
-    let listed: String = left.iter().map(|(why, what)| format!("# - {why}:\n{}", wrapped(what))).collect();
+    let listed: String =
+        left.iter().map(|(reason, what)| format!("# - {reason}:\n{}", wrapped(what))).collect();
     format!("#\n# Left out:\n{listed}")
 }
 

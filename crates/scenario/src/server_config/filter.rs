@@ -26,8 +26,8 @@ pub fn filter(config: &mut ServerConfig, stanza: &str, attributes: &[&Attribute]
         }
         match options_for(config, stanza, attribute) {
             Ok(kept) => options.extend(kept),
-            Err(why) => {
-                config.note(LeftOut, format!("{stanza}{}", shown(&attribute.key)), why);
+            Err(error) => {
+                config.note(LeftOut, format!("{stanza}{}", shown(&attribute.key)), error);
                 // The repetition is refused under any name.
                 if is_twice && is_name(&attribute.key) {
                     options.push(ConfigOption::plain(&format!("left_out_{}", attribute.key), ""));
@@ -73,11 +73,11 @@ fn options_for(
             }
             _ => Err(UNKNOWN),
         },
-        (_, ForNodes::Replace(why)) => {
-            config.note(Replaced, format!("{stanza}{key}"), why);
+        (_, ForNodes::Replace(reason)) => {
+            config.note(Replaced, format!("{stanza}{key}"), reason);
             Ok(vec![ConfigOption { name: key.clone(), value: ConfigValue::OfNode }])
         }
-        (_, ForNodes::LeaveOut(why)) => Err(why),
+        (_, ForNodes::LeaveOut(reason)) => Err(reason),
         (_, ForNodes::LookInside | ForNodes::Unvetted) => Err(UNKNOWN),
     }
 }

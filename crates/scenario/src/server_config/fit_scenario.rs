@@ -86,9 +86,9 @@ pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<()> {
     let deployment = &mut scenario.deployment;
     let Some(config) = &mut deployment.config else { return Ok(()) };
     if !deployment.storage.is_raft() || config.untested_storage.is_some() {
-        let why = "a snapshot comes from Raft storage, and this configuration has another storage; name the \
+        let reason = "a snapshot comes from Raft storage, and this configuration has another storage; name the \
                    configuration of the cluster that the snapshot is from, or for --migrate the new one";
-        return Err(why.into());
+        return Err(reason.into());
     }
     if let Some(kind) = config.seal.take() {
         let named = format!("seal \"{kind}\"");

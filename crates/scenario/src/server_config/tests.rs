@@ -94,7 +94,7 @@ fn files_are_merged_as_by_a_server() {
 #[test]
 fn what_no_server_starts_with_is_refused_with_the_cause() {
     let many = "a = 1\n".repeat(3_000);
-    for (texts, why) in [
+    for (texts, reason) in [
         (&[LISTENER, "storge \"raft\" { }"][..], "no `storage` stanza"),
         (&[RAFT, "listener \"unix\" { }"], "no `listener \"tcp\"` stanza"),
         (&[LISTENER, "storage \"raft\" { }\nstorage \"file\" { }"], "several `storage` stanzas"),
@@ -105,7 +105,7 @@ fn what_no_server_starts_with_is_refused_with_the_cause() {
         (&[&many], "more than 2000 options"),
     ] {
         let printed = read(texts).unwrap_err().to_string();
-        assert!(printed.contains(why) && !printed.contains("hunter2"), "{printed}");
+        assert!(printed.contains(reason) && !printed.contains("hunter2"), "{printed}");
     }
 }
 
@@ -122,10 +122,11 @@ fn a_scenario_names_its_configuration_and_is_written_with_it() {
     assert!(overrides(&scenario).iter().any(|line| line.contains("replaced: seal \"awskms\"")));
     let written = as_file(&scenario, "./blueprint.yaml", &Notes::default()).unwrap();
     assert_eq!(scenario_from_text("elsewhere.yaml".as_ref(), &written).unwrap(), scenario, "{written}");
-    for (named, why) in [("./other.hcl", "no such file"), ("[]", "is empty"), ("{ a: b }", "a path such as")]
+    for (named, reason) in
+        [("./other.hcl", "no such file"), ("[]", "is empty"), ("{ a: b }", "a path such as")]
     {
         let printed = scenario_from_text(&path, &text.replace("./vault.hcl", named)).unwrap_err().to_string();
-        assert!(printed.contains(why) && printed.contains("x.yaml:4"), "{printed}");
+        assert!(printed.contains(reason) && printed.contains("x.yaml:4"), "{printed}");
     }
 }
 

@@ -79,9 +79,9 @@ pub fn save_smallest(
     let is_saved = load_scenario(&path).is_ok_and(|saved| saved == *schedule);
     let text = match is_saved.then(|| derive(&path, &scenario, &notes)).flatten() {
         Some(text) => text,
-        None => as_file(&scenario, &beside(), &notes).map_err(|why| RecordError {
+        None => as_file(&scenario, &beside(), &notes).map_err(|error| RecordError {
             path: path.with_file_name(SMALLEST),
-            source: std::io::Error::other(format!("the scenario differs from {SCHEDULE}, and {why}")),
+            source: std::io::Error::other(format!("the scenario differs from {SCHEDULE}, and {error}")),
         })?,
     };
     write(folder, SMALLEST, &text, path.starts_with(folder.private()))

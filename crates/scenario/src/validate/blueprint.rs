@@ -25,8 +25,8 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<
     let deviations = check_all(&raw.deviations, |deviation| {
         let documented = checker.not_blank(&deviation.documented, "documented behaviour");
         let tested = checker.not_blank(&deviation.tested, "tested behaviour");
-        let why = checker.not_blank(&deviation.why, "reason");
-        Some(Deviation { documented: documented?, tested: tested?, why: why? })
+        let reason = checker.not_blank(&deviation.why, "reason");
+        Some(Deviation { documented: documented?, tested: tested?, why: reason? })
     });
     let blueprint = Blueprint {
         name: name?,

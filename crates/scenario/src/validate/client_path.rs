@@ -484,10 +484,10 @@ mod tests {
     #[test]
     fn an_error_in_a_configuration_names_its_line_and_quotes_nothing() {
         let config = format!("{CFG} http-request auth realm hunter2\n");
-        let why = parsed("balancers: [{ id: a, program: haproxy, config: my config }]", config.as_bytes())
+        let reason = parsed("balancers: [{ id: a, program: haproxy, config: my config }]", config.as_bytes())
             .0
             .unwrap_err();
-        assert!(why.contains("my config:4") && !why.contains("hunter2"), "{why}");
+        assert!(reason.contains("my config:4") && !reason.contains("hunter2"), "{reason}");
     }
 
     #[test]

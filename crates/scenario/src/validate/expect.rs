@@ -46,8 +46,8 @@ pub(crate) fn check(
                 .map(|missing| (missing.why.to_owned(), missing.help.to_owned()))
                 .or_else(|| unused_route(id, features)),
         };
-        if let Some((why, help)) = missing {
-            checker.error(text, format!("`{id}` cannot be judged here: {why}"), help);
+        if let Some((reason, help)) = missing {
+            checker.error(text, format!("`{id}` cannot be judged here: {reason}"), help);
         }
     }
     let mut ids: Vec<String> = named.iter().map(|text| text.value.clone()).collect();

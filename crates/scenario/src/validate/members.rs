@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     fn steps_must_fit_the_members_of_their_time() {
-        for (steps, why) in [
+        for (steps, reason) in [
             (&["kill: all"][..], "needs `heal_after`"),
             (&["kill: kms"], "needs `heal_after`"),
             (&["join: n3"], "write `join: n4`"),
@@ -166,7 +166,7 @@ mod tests {
             (&["join: n4", "lose: n2, heal_after: 1s"], "cannot be combined"),
         ] {
             let errors = timeline(steps).unwrap_err();
-            assert!(errors.contains(why), "{errors}");
+            assert!(errors.contains(reason), "{errors}");
         }
     }
 

@@ -100,7 +100,7 @@ fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
     if shipped_text(&path).is_some() {
         return true;
     }
-    let why = match path.metadata() {
+    let reason = match path.metadata() {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => "there is no such file".to_owned(),
         Err(error) => error.to_string(),
         Ok(about) if !about.is_file() => "it is not a file".to_owned(),
@@ -109,7 +109,7 @@ fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
     };
     let help =
         "a path is relative to the folder of this file; a name without a slash is searched for on PATH";
-    checker.error(text, format!("the program `{}`: {why}", shorten(word)), help);
+    checker.error(text, format!("the program `{}`: {reason}", shorten(word)), help);
     false
 }
 

@@ -252,9 +252,9 @@ fn duration(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Span> {
 fn expression(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Option<String>> {
     let Some(text) = text else { return Some(None) };
     let expr = checker.not_blank(text, "expression")?;
-    if let Err(why) = scaled_expression(&expr, 1.0, Span::default()) {
+    if let Err(error) = scaled_expression(&expr, 1.0, Span::default()) {
         let help = "write PromQL, such as `rate(vault_core_handle_request_count[5m]) > 0`";
-        return checker.reject(text, why, help);
+        return checker.reject(text, error, help);
     }
     Some(Some(expr))
 }
@@ -295,7 +295,7 @@ mod tests {
 
     #[test]
     fn what_prometheus_refuses_is_an_error_with_its_line() {
-        for (right, wrong, why) in [
+        for (right, wrong, reason) in [
             ("sum < 2", "sum = 2", "rules.yml:8"),
             ("for: 1w", "for: 1", "is not a duration"),
             ("priority", "pri-ority", "valid name for a label"),
@@ -306,7 +306,7 @@ mod tests {
             ("groups:", "group:", "no rule in this file"),
         ] {
             let errors = read(&GROUPS.replacen(right, wrong, 1)).unwrap_err();
-            assert!(errors.contains(why), "{errors}");
+            assert!(errors.contains(reason), "{errors}");
         }
     }
 }

@@ -25,15 +25,15 @@ pub(crate) fn put_in_place(
     Some(())
 }
 
-/// `why` is a sentence without its full stop.
-pub(crate) fn replace(blueprint: &mut Blueprint, kind: SealKind, why: &str) {
+/// `reason` is a sentence without its full stop.
+pub(crate) fn replace(blueprint: &mut Blueprint, kind: SealKind, reason: &str) {
     if std::mem::replace(&mut blueprint.seal.kind, kind) == kind {
         return;
     }
     let replaced = |deviation: &&mut Deviation| deviation.documented.to_lowercase().contains(DOCUMENTED);
     for deviation in blueprint.deviations.iter_mut().filter(replaced) {
         deviation.tested = words(kind).to_owned();
-        deviation.why = format!("{why}. A cloud KMS needs an account.");
+        deviation.why = format!("{reason}. A cloud KMS needs an account.");
     }
 }
 

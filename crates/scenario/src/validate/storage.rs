@@ -110,7 +110,7 @@ mod tests {
     fn what_does_not_work_with_the_storage_is_refused() {
         let overlapping = "kill: storage, heal_after: 9s }, { at: 1s, kill: n1";
         let random = "storage: consul\nrandom: { for: 9s, every: 5s, lasts: 3s, faults: { isolate: 1 } }";
-        for (text, why) in [
+        for (text, reason) in [
             ("storage: postgres".to_owned(), "`postgresql`?"),
             (on_consul("lose: follower"), "`lose` needs Raft: with Consul the nodes keep no data"),
             (on_consul("isolate: leader"), "`between: storage`"),
@@ -127,7 +127,7 @@ mod tests {
             ("postgresql: { synchronous_commit: off }".to_owned(), "the storage is Raft"),
         ] {
             let errors = parse(&text).unwrap_err();
-            assert!(errors.contains(why), "{text}: {errors}");
+            assert!(errors.contains(reason), "{text}: {errors}");
         }
     }
 }

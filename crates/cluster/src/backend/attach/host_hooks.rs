@@ -24,8 +24,10 @@ const CLOCK_RIGHT_WITHIN: Duration = Duration::from_secs(60);
 impl Hosts for AttachCluster {
     async fn isolate(&self, id: &NodeId, undo_after: Duration) -> Result<FaultEvidence, ClusterError> {
         let contact = self.contact(id)?;
-        let led =
-            contact.wait_until_caught_up().await.map_err(|why| ClusterError::NotApplicable(why.into()))?;
+        let led = contact
+            .wait_until_caught_up()
+            .await
+            .map_err(|error| ClusterError::NotApplicable(error.into()))?;
         let (_, spec, intent) = self.prepare_harm(id, OpenFault::Isolate, HookName::Isolate).await?;
         let hooks = self.hooks.with(UNDO_AFTER, undo_after.as_secs());
         let ran = self.act(&hooks, HookName::Isolate, spec, intent).await?;
@@ -53,7 +55,9 @@ impl Hosts for AttachCluster {
         undo_after: Duration,
     ) -> Result<FaultEvidence, ClusterError> {
         let (node, _) = self.find(id)?;
-        shows_clock(node, 0, ANSWER_WITHIN).await.map_err(|why| ClusterError::NotApplicable(why.into()))?;
+        shows_clock(node, 0, ANSWER_WITHIN)
+            .await
+            .map_err(|error| ClusterError::NotApplicable(error.into()))?;
         let (_, spec, intent) =
             self.prepare_harm(id, OpenFault::ShiftClock { by_s }, HookName::ShiftClock).await?;
         let hooks = self.hooks.with(UNDO_AFTER, undo_after.as_secs()).with(SHIFT, by_s);
@@ -119,7 +123,7 @@ fn done(
     let hook = format!("hook `{}` of {id} exited 0 after {} ms", hook.name(), ran.as_millis());
     match seen {
         Ok(seen) => Ok(FaultEvidence { at, evidence: format!("{hook}; {seen}") }),
-        Err(why) => Err(ClusterError::Failed(format!("{hook}, but {why}"))),
+        Err(error) => Err(ClusterError::Failed(format!("{hook}, but {error}"))),
     }
 }
 
@@ -168,7 +172,7 @@ mod tests {
         let took = cluster.shift_clock(&n3, -300, undo_after).await.unwrap();
         assert!(took.evidence.ends_with(" s behind"), "{}", took.evidence);
         match cluster.shift_clock(&n3, 60, undo_after).await {
-            Err(ClusterError::NotApplicable(why)) => assert!(why.contains("s behind"), "{why}"),
+            Err(ClusterError::NotApplicable(reason)) => assert!(reason.contains("s behind"), "{reason}"),
             other => panic!("{other:?}"),
         }
         assert_eq!(left(&fake), [OpenFault::ShiftClock { by_s: -300 }]);

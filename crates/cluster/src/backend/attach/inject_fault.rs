@@ -36,7 +36,9 @@ impl AttachCluster {
             (Consent::Disposable | Consent::Silent, _) => Err(ClusterError::Failed(
                 "no node reports its cluster id, so no node is disturbed".to_owned(),
             )),
-            (Consent::NotDisposable(why) | Consent::Mismatch(why), _) => Err(ClusterError::Failed(why)),
+            (Consent::NotDisposable(reason) | Consent::Mismatch(reason), _) => {
+                Err(ClusterError::Failed(reason))
+            }
         }
     }
 
@@ -238,9 +240,9 @@ impl AttachCluster {
     /// Fails unless a watchdog would heal the nodes should this process die now.
     pub fn check_watched(&self) -> Result<(), ClusterError> {
         let watched = self.watched.as_ref().ok_or_else(|| "there is none".to_owned());
-        watched.and_then(|watched| watched()).map_err(|why| {
+        watched.and_then(|watched| watched()).map_err(|error| {
             ClusterError::Failed(format!(
-                "no node is disturbed without a watchdog that could heal it, but {why}; run again"
+                "no node is disturbed without a watchdog that could heal it, but {error}; run again"
             ))
         })
     }
@@ -348,7 +350,9 @@ mod tests {
         assert_eq!(cluster.lacks(Ability::Start), None);
         assert!(cluster.lacks(Ability::Pause).unwrap().contains("the hooks `pause` and `resume`"));
         match cluster.signal(&NodeId::new("n2"), Signal::Kill).await {
-            Err(ClusterError::NotApplicable(why)) => assert!(why.contains("n2 has no `start` hook"), "{why}"),
+            Err(ClusterError::NotApplicable(reason)) => {
+                assert!(reason.contains("n2 has no `start` hook"), "{reason}")
+            }
             other => panic!("{other:?}"),
         }
         assert!(!fake.down().exists());

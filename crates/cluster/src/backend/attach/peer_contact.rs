@@ -88,7 +88,7 @@ impl<'a> Contact<'a> {
         loop {
             match self.look().await.lost(led, cut.elapsed(), &mut missed) {
                 Ok(shown) => return Ok(format!("{} {shown}", self.node.id)),
-                Err(why) if cut.elapsed() >= CUT_SEEN_WITHIN => bail!("{} {why}", self.node.id),
+                Err(error) if cut.elapsed() >= CUT_SEEN_WITHIN => bail!("{} {error}", self.node.id),
                 Err(_) => tokio::time::sleep(LOOK_EVERY).await,
             }
         }
@@ -106,7 +106,7 @@ impl<'a> Contact<'a> {
         loop {
             match self.look().await.back(index, healed.elapsed()) {
                 Ok(shown) => return Ok(format!("{} {shown}", self.node.id)),
-                Err(why) if healed.elapsed() >= BACK_WITHIN => bail!("{} {why}", self.node.id),
+                Err(error) if healed.elapsed() >= BACK_WITHIN => bail!("{} {error}", self.node.id),
                 Err(_) => tokio::time::sleep(LOOK_EVERY).await,
             }
         }
@@ -239,8 +239,8 @@ mod tests {
     fn a_leader_is_cut_off_when_it_stops_leading_and_still_answers() {
         assert!(look(false, 5, 5, 0).lost(true, S, &mut None).unwrap().contains("no longer leads"));
         assert_eq!(look(true, 5, 5, 0).lost(true, S, &mut None).unwrap_err().to_string(), "still leads");
-        let why = NodeStates::default().lost(true, S, &mut None).unwrap_err();
-        assert!(why.to_string().contains("does not answer clients"), "{why}");
+        let reason = NodeStates::default().lost(true, S, &mut None).unwrap_err();
+        assert!(reason.to_string().contains("does not answer clients"), "{reason}");
     }
 
     #[test]

@@ -40,10 +40,10 @@ pub async fn check_service(
             (None, _) => {
                 let problem =
                     explain_unreachable_with(&service.endpoint, &name, TlsSettings::Of(source)).await;
-                let why = problem.unwrap_or_else(|| {
+                let reason = problem.unwrap_or_else(|| {
                     format!("{name} at {url} reports no cluster id: is every server behind it unsealed?")
                 });
-                bail!("{why} (a balancer without a healthy server can look the same)");
+                bail!("{reason} (a balancer without a healthy server can look the same)");
             }
         }
     }

@@ -361,7 +361,7 @@ impl Cluster for DockerCluster {
         let (node, slot) = self.slot(id)?;
         let name = &slot.container;
         let before = self.engine.inspect_container(name).await?;
-        let not_applicable = |why: String| Err(ClusterError::NotApplicable(why));
+        let not_applicable = |reason: String| Err(ClusterError::NotApplicable(reason));
         match signal {
             _ if !before.running => {
                 return not_applicable(format!("{id} is already down: {}", describe_state(&before)));

@@ -57,11 +57,11 @@ impl DockerCluster {
                 self.engine.disconnect_container(name, &self.network).await?;
                 match connecting(node, CONNECT_WITHIN).await {
                     response @ ("still accepts connections" | "refuses connections") => {
-                        let why = format!(
+                        let reason = format!(
                             "{} is disconnected from its network, but {response}",
                             node.endpoint.address
                         );
-                        return Err(ClusterError::Failed(why));
+                        return Err(ClusterError::Failed(reason));
                     }
                     response => {
                         format!("it is disconnected from its network; {} {response}", node.endpoint.address)

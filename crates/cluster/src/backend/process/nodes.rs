@@ -458,7 +458,7 @@ impl Cluster for ProcessCluster {
     async fn start(&self, id: &NodeId) -> Result<String, ClusterError> {
         let (node, slot) = self.slot(id)?;
         if let Some(guard) = &self.guard {
-            guard(id).map_err(|why| ClusterError::Failed(format!("{id} is not started: {why}")))?;
+            guard(id).map_err(|reason| ClusterError::Failed(format!("{id} is not started: {reason}")))?;
         }
         let began = Instant::now();
         let pid = {

@@ -43,7 +43,7 @@ impl OperatorSeal {
         let config =
             Hcl::parse(&read_text(path)?).map_err(|error| InputError::at(path, error.line, error.why))?;
         Self::from_config(&config, kind, &|name| std::env::var(name).ok())
-            .map_err(|why| InputError::new(path, why))
+            .map_err(|reason| InputError::new(path, reason))
     }
 
     pub(super) fn from_config(config: &Hcl, kind: &str, environment: Environment) -> Result<Self> {
@@ -244,9 +244,10 @@ fn address_and_token(stanza: &Stanza) -> Result<(String, Source<'static>)> {
     }
     let token = or_else("token", TOKEN.rivals);
     if stanza.get(&token)?.is_some() {
-        let why =
-            |why| format!("{why}. BAO_ADDR and VAULT_ADDR are not used: here they may name another server");
-        return Ok((stanza.text(&ADDRESS)?.ok_or_else(|| why(missing(&ADDRESS)))?, token));
+        let reason = |reason| {
+            format!("{reason}. BAO_ADDR and VAULT_ADDR are not used: here they may name another server")
+        };
+        return Ok((stanza.text(&ADDRESS)?.ok_or_else(|| reason(missing(&ADDRESS)))?, token));
     }
     let token = or_else("token", &["BAO_TOKEN", "VAULT_TOKEN"]);
     let (_, variable) = stanza.with_origin(&token)?.ok_or_else(|| missing(&TOKEN))?;
@@ -455,8 +456,11 @@ mod tests {
             let text = format!("seal \"transit\" {{\nmount_path = \"t\"\nkey_name = \"k\"\n{options}\n}}");
             match refusal {
                 Some(expected) => {
-                    let why = read(&text, "transit", &variables).err().unwrap().to_string();
-                    assert!(why.contains(expected) && !why.contains("hunter2"), "{variables:?}: {why}");
+                    let reason = read(&text, "transit", &variables).err().unwrap().to_string();
+                    assert!(
+                        reason.contains(expected) && !reason.contains("hunter2"),
+                        "{variables:?}: {reason}"
+                    );
                 }
                 None => {
                     let kms = kms(&text, "transit", &variables);
@@ -534,8 +538,8 @@ mod tests {
             (aws("region = \"a\"\nsecret_key = \"hunter2\""), "awskms", "export-credentials"),
             ("seal \"static\" { current_key = \"hunter2\" }".to_owned(), "static", "no `current_key_id`"),
         ] {
-            let why = read(&text, kind, &[]).err().unwrap_or_else(|| panic!("{text}")).to_string();
-            assert!(why.contains(expected) && !why.contains("hunter2"), "{text}: {why}");
+            let reason = read(&text, kind, &[]).err().unwrap_or_else(|| panic!("{text}")).to_string();
+            assert!(reason.contains(expected) && !reason.contains("hunter2"), "{text}: {reason}");
         }
     }
 }

@@ -192,9 +192,10 @@ impl Shared {
         let (status, body) = match self.pass_on(request).await {
             Ok(body) => (200, body),
             // In the forms of both APIs.
-            Err((status, why)) => {
-                (status, json!({ "errors": [why], "__type": "Relay", "message": why }).to_string().into())
-            }
+            Err((status, reason)) => (
+                status,
+                json!({ "errors": [reason], "__type": "Relay", "message": reason }).to_string().into(),
+            ),
         };
         let response = Response::builder().status(status).header(CONTENT_TYPE, self.kms.content_type());
         response.body(Full::new(body)).expect("status and header are valid")
@@ -302,11 +303,12 @@ mod tests {
             assert_eq!(kms.count("POST t/encrypt/k"), 0);
             (failure.is_refusal(), failure.to_string())
         };
-        let (is_refusal, why) = checked(|_| Some((400, json!({ "errors": ["encryption key not found"] }))));
-        assert!(is_refusal && why.contains("key not found; `mount_path`, `key_name`"), "{why}");
-        let (is_refusal, why) = checked(|_| Some((403, json!({ "errors": ["permission denied"] }))));
-        assert!(is_refusal && why.contains("the token from `token` must be valid"), "{why}");
-        let (is_refusal, why) = checked(|_| None);
-        assert!(!is_refusal && why.contains("cannot be reached"), "{why}");
+        let (is_refusal, reason) =
+            checked(|_| Some((400, json!({ "errors": ["encryption key not found"] }))));
+        assert!(is_refusal && reason.contains("key not found; `mount_path`, `key_name`"), "{reason}");
+        let (is_refusal, reason) = checked(|_| Some((403, json!({ "errors": ["permission denied"] }))));
+        assert!(is_refusal && reason.contains("the token from `token` must be valid"), "{reason}");
+        let (is_refusal, reason) = checked(|_| None);
+        assert!(!is_refusal && reason.contains("cannot be reached"), "{reason}");
     }
 }

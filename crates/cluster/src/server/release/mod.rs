@@ -55,10 +55,10 @@ impl VaultReleases {
 
     /// The address of a version's folder, with a slash at the end.
     fn folder(&self, version: &str) -> Result<Url, ReleaseError> {
-        let bad = |why: &dyn std::fmt::Display| {
+        let bad = |reason: &dyn std::fmt::Display| {
             // The address may contain a password before the `@`.
             let value = self.address.rsplit('@').next().unwrap_or_default().to_owned();
-            ReleaseError::Mirror { value, why: why.to_string() }
+            ReleaseError::Mirror { value, why: reason.to_string() }
         };
         let url = Url::parse(&format!("{}/{version}/", self.address.trim_end_matches('/')));
         let url = url.map_err(|error| bad(&error))?;

@@ -11,11 +11,11 @@ pub enum PostgresError {
 }
 
 impl PostgresError {
-    pub(crate) fn missing(why: impl fmt::Display) -> Self {
-        Self::Missing { why: why.to_string() }
+    pub(crate) fn missing(reason: impl fmt::Display) -> Self {
+        Self::Missing { why: reason.to_string() }
     }
 
-    pub(crate) fn failed(doing: &str, why: impl fmt::Display) -> Self {
-        Self::Failed(format!("cannot {doing}: {why}"))
+    pub(crate) fn failed(doing: &str, reason: impl fmt::Display) -> Self {
+        Self::Failed(format!("cannot {doing}: {reason}"))
     }
 }

@@ -211,7 +211,7 @@ impl Database {
         })?;
         let (asked, ended) = own.lock().await.end(signal).await?;
         match self.session().await {
-            Err(why) => Ok((asked, format!("{ended}; then {why}"))),
+            Err(error) => Ok((asked, format!("{ended}; then {error}"))),
             Ok(_) => Err(PostgresError::failed("end it", "it still accepts connections")),
         }
     }
@@ -225,15 +225,18 @@ impl Database {
         let began = Instant::now();
         let mut pid = instance.start()?;
         loop {
-            let why = match self.session().await {
+            let reason = match self.session().await {
                 Ok(_) => {
                     return Ok(format!("process {pid} answers after {} ms", began.elapsed().as_millis()));
                 }
-                Err(why) => why,
+                Err(reason) => reason,
             };
             if began.elapsed() >= ANSWERS_WITHIN {
                 let tail = instance.last_words();
-                return Err(PostgresError::failed("start it", format!("{why}; the last of its log: {tail}")));
+                return Err(PostgresError::failed(
+                    "start it",
+                    format!("{reason}; the last of its log: {tail}"),
+                ));
             }
             // It may have ended again, because children of the killed process still held its shared memory.
             if instance.ended().is_some() {

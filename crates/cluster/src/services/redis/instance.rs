@@ -90,16 +90,16 @@ impl Redis {
         let process = self.process.insert(ChildProcess::spawn(command, Signal::KILL).map_err(failed)?);
         let began = Instant::now();
         loop {
-            let why = match RedisSession::open(&self.address).await {
+            let reason = match RedisSession::open(&self.address).await {
                 Ok(_) => return Ok(()),
-                Err(why) => why,
+                Err(reason) => reason,
             };
             if let Some(status) = process.ended() {
                 let tail = log_tail(&self.folder.join("redis.log"));
                 return Err(RedisError::failed("start it", format!("{}: {tail}", describe(status))));
             }
             if began.elapsed() >= ANSWERS_WITHIN {
-                return Err(RedisError::failed("reach it", why));
+                return Err(RedisError::failed("reach it", reason));
             }
             tokio::time::sleep(EVERY).await;
         }

@@ -30,8 +30,8 @@ pub enum RedisError {
 }
 
 impl RedisError {
-    fn failed(doing: &str, why: impl fmt::Display) -> Self {
-        Self::Failed(format!("cannot {doing}: {why}"))
+    fn failed(doing: &str, reason: impl fmt::Display) -> Self {
+        Self::Failed(format!("cannot {doing}: {reason}"))
     }
 }
 

@@ -126,7 +126,7 @@ impl Consul {
         let ended = self.ended().ok_or_else(|| failed("Consul is still running"))?;
         let ended = format!("{ended} after {} ms", asked.elapsed().as_millis());
         match read(self.address()).await {
-            Err(why) => Ok((asked, format!("{ended}; then {why}"))),
+            Err(error) => Ok((asked, format!("{ended}; then {error}"))),
             Ok(()) => Err(failed(format!("{ended}, but its port still serves"))),
         }
     }

@@ -45,8 +45,8 @@ const EVERY: Duration = Duration::from_millis(50);
 
 type Done<T> = Result<T, ClusterError>;
 
-fn failed(why: impl std::fmt::Display) -> ClusterError {
-    ClusterError::Failed(why.to_string())
+fn failed(reason: impl std::fmt::Display) -> ClusterError {
+    ClusterError::Failed(reason.to_string())
 }
 
 pub struct StoragePlan<'a> {

@@ -42,7 +42,7 @@ pub async fn start(
     if plan.is_vault {
         let tables = tables_of_vault(TABLE, HA_TABLE, &database.server_access().username);
         let created = async { database.session().await?.execute(&tables).await }.await;
-        created.map_err(|why| failed(format!("PostgreSQL: cannot create the tables: {why}")))?;
+        created.map_err(|error| failed(format!("PostgreSQL: cannot create the tables: {error}")))?;
     }
     Ok(database)
 }

@@ -120,8 +120,8 @@ impl Engine {
             SqlResult::Done => json!({ "login": true, "done": true }),
             SqlResult::Refused(state) => json!({ "login": true, "done": false, "sqlstate": state }),
             SqlResult::NoLogin(state) => json!({ "login": false, "done": false, "sqlstate": state }),
-            SqlResult::Unclear(why) => {
-                return Err(CaseError::Broken(format!("the database did not answer: {why}")));
+            SqlResult::Unclear(reason) => {
+                return Err(CaseError::Broken(format!("the database did not answer: {reason}")));
             }
         };
         let verb = sql.split_whitespace().next().unwrap_or_default();

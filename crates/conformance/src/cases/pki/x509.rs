@@ -11,8 +11,8 @@ use webpki::{
 use x509_parser::prelude::*;
 
 /// The data came from the server, so an error in it is a difference from the document.
-fn bad(what: &str, why: impl std::fmt::Display) -> CaseError {
-    CaseError::differs(format!("{what} that other programs can read"), format!("{what}: {why}"))
+fn bad(what: &str, reason: impl std::fmt::Display) -> CaseError {
+    CaseError::differs(format!("{what} that other programs can read"), format!("{what}: {reason}"))
 }
 
 fn der(pem: &str) -> Checked<CertificateDer<'static>> {

@@ -16,8 +16,8 @@ pub fn new_public_key() -> Checked<String> {
 /// Reads a certificate, and checks whether a host that trusts only `authority` accepts it now for
 /// `public_key`.
 pub fn read(signed: &str, authority: &str, public_key: &str) -> Checked<Value> {
-    let bad = |what: &str, why: ssh_key::Error| {
-        CaseError::differs(format!("{what} that other programs can read"), format!("{what}: {why}"))
+    let bad = |what: &str, reason: ssh_key::Error| {
+        CaseError::differs(format!("{what} that other programs can read"), format!("{what}: {reason}"))
     };
     let certificate =
         Certificate::from_openssh(signed.trim()).map_err(|error| bad("a certificate", error))?;

@@ -85,8 +85,8 @@ pub fn register(cases: &mut Cases) {
         let config = SpareConfig::new(Storage::Stanza(stanza(&ctx, Some("wrong")).await?));
         let server = ctx.prepare_spare(config)?;
         let started = server.start().await.is_ok();
-        let why = server.said().contains("password authentication failed");
-        let seen = ctx.seen("server start", json!({ "starts": started, "names_password": why }));
+        let reason = server.said().contains("password authentication failed");
+        let seen = ctx.seen("server start", json!({ "starts": started, "names_password": reason }));
         seen.has("/starts", false)?.has("/names_password", true)?;
         Ok(())
     });

@@ -130,7 +130,7 @@ async fn works(database: &Database, username: &str, password: &str) -> Checked<b
         match database.log_in(username, password).await {
             Login::Worked => return Ok(true),
             Login::Refused(_) => return Ok(false),
-            Login::Unclear(why) => unclear = why,
+            Login::Unclear(reason) => unclear = reason,
         }
         tokio::time::sleep(TRY_EVERY).await;
     }

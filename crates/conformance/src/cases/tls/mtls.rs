@@ -48,10 +48,10 @@ pub fn register(cases: &mut Cases) {
 }
 
 /// Whether this is an alert about the certificate, such as `received fatal alert: CertificateRequired`.
-fn alert(why: &Value) -> bool {
-    why.as_str().is_some_and(|why| {
-        why.contains("fatal alert")
-            && !why.ends_with("-edited")
-            && ["Certificate", "UnknownCA"].iter().any(|word| why.contains(word))
+fn alert(reason: &Value) -> bool {
+    reason.as_str().is_some_and(|reason| {
+        reason.contains("fatal alert")
+            && !reason.ends_with("-edited")
+            && ["Certificate", "UnknownCA"].iter().any(|word| reason.contains(word))
     })
 }

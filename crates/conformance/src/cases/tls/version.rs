@@ -62,8 +62,8 @@ fn material(ctx: &CaseContext) -> Checked<TlsMaterial> {
 }
 
 /// Whether this is an alert about the TLS version: `received fatal alert: ProtocolVersion`.
-fn about_version(why: &Value) -> bool {
-    why.as_str().is_some_and(|why| why.contains("ProtocolVersion") && !why.ends_with("-edited"))
+fn about_version(reason: &Value) -> bool {
+    reason.as_str().is_some_and(|reason| reason.contains("ProtocolVersion") && !reason.ends_with("-edited"))
 }
 
 /// The start of the response to a request without TLS.

@@ -46,24 +46,24 @@ pub fn down(state_root: &Path, name: Option<&str>) -> Result<(String, Down), UpE
         }
         if began.elapsed() >= GONE_WITHIN {
             let s = GONE_WITHIN.as_secs();
-            let why = format!(
+            let reason = format!(
                 "`{name}` is still running {s} s after the request to stop; see {}",
                 folder.owner_log().display()
             );
-            return Err(UpError::Failed(why));
+            return Err(UpError::Failed(reason));
         }
         std::thread::sleep(POLL_INTERVAL);
     }
 }
 
 fn ask_to_end(folder: &UpFolder) -> Result<(), UpError> {
-    let failed = |why: String| UpError::Failed(format!("cannot stop `{}`: {why}", folder.name()));
+    let failed = |reason: String| UpError::Failed(format!("cannot stop `{}`: {reason}", folder.name()));
     let holder = holder(&folder.lock_file()).map_err(|error| failed(error.into()))?;
     if let Some(UpState::Ready(up)) = folder.state()
         && up.pid != holder
     {
-        let why = format!("its state names process {}, but process {holder} holds its lock", up.pid);
-        return Err(failed(why));
+        let reason = format!("its state names process {}, but process {holder} holds its lock", up.pid);
+        return Err(failed(reason));
     }
     let pid = i32::try_from(holder).ok().and_then(Pid::from_raw);
     let pid = pid.ok_or_else(|| failed(format!("{holder} is not a valid process id")))?;

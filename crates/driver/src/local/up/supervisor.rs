@@ -61,7 +61,7 @@ async fn keep(
     ready: &(dyn Fn(&UpCluster) + Sync),
     stop: &Stop,
 ) -> Result<(), UpError> {
-    let scenario = request.scenario().map_err(|why| UpError::Failed(why.into()))?;
+    let scenario = request.scenario().map_err(|reason| UpError::Failed(reason.into()))?;
     let server = request.server();
     let mut idle = IdleCluster::prepare(scenario, (&request.binary, &server), folder.root())
         .await

@@ -156,12 +156,12 @@ fn account_for(visit: &Visit, deployed: &mut Deployed, files: &Files) {
         names_server(&task.arguments.words()) || task.roles.iter().any(|role| names_server(file_name(role)))
     };
     for place in visit.lost.iter().filter(matters).map(Task::place) {
-        let why = format!(
+        let reason = format!(
             "the tasks that line {} includes could not be read; name the folder that has them, or see what \
              is wrong with `ansible-playbook --syntax-check`",
             place.line
         );
-        deployed.leave(&place.file, why);
+        deployed.leave(&place.file, reason);
     }
 }
 

@@ -45,7 +45,7 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
         });
     let services = project.document.entries_at("services");
     let container = |(name, service): &(String, Node)| container(name, service, is_swarm, project, tree);
-    let why =
+    let reason =
         "what it includes, extends or resets was not followed; give the output of `docker compose config`";
     Stack {
         by: if is_swarm { "a Swarm service" } else { "a Compose service" },
@@ -56,7 +56,7 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
         files: project.files.iter().map(|path| TakenFile::new(path, FileRole::ComposeFile)).collect(),
         unread: project
             .is_incomplete
-            .then(|| UnreadFile { path: project.files[0].clone(), why: why.into() })
+            .then(|| UnreadFile { path: project.files[0].clone(), why: reason.into() })
             .into_iter()
             .collect::<Vec<_>>(),
     }

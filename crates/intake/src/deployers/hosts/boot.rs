@@ -32,9 +32,9 @@ pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
         machine.run(script)
     }
     if machine.is_cut_short {
-        let why =
+        let reason =
             "the boot script could not be followed to its end; name the files that it writes on a server";
-        deployed.leave(&script.file, why);
+        deployed.leave(&script.file, reason);
     }
     if let Some(package) = installation::package(&machine.commands) {
         add_packaged_unit(&package, &mut machine);

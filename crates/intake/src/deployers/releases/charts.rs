@@ -110,12 +110,12 @@ impl Opened {
         let layers = std::mem::take(&mut install.layers);
         let mut opened = Self { values: Node::empty_map(&install.origin.place), hidden: None, install };
         for layer in layers {
-            if let Err(why) = opened.lay(layer, files) {
+            if let Err(error) = opened.lay(layer, files) {
                 // What is hidden on top of other values may override any of them.
                 if opened.values.entries().is_empty() {
-                    opened.hidden.get_or_insert(why);
+                    opened.hidden.get_or_insert(error);
                 } else {
-                    opened.install.origin.gaps.push(why);
+                    opened.install.origin.gaps.push(error);
                 }
             }
         }
@@ -128,7 +128,7 @@ impl Opened {
 
     fn lay(&mut self, layer: Layer, files: &Files) -> Result<(), Placed<String>> {
         let documents = match layer {
-            Layer::Hidden(why) => return Err(why),
+            Layer::Hidden(reason) => return Err(reason),
             Layer::Set(key, mut node) => {
                 if node.as_text() == Some("null") {
                     node.value = Value::Null;

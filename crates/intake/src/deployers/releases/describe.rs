@@ -134,10 +134,10 @@ fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
                 namespace: server.namespace.clone(),
                 values,
                 place: place.clone(),
-                hidden_values: release.hidden.as_ref().map(|why| why.value.clone()),
+                hidden_values: release.hidden.as_ref().map(|reason| reason.value.clone()),
             };
-            kubernetes::of_release(&release, beside).unwrap_or_else(|why| {
-                unknown.leave(&place.file, why.to_string());
+            kubernetes::of_release(&release, beside).unwrap_or_else(|reason| {
+                unknown.leave(&place.file, reason.to_string());
                 Deployed { is_example: true, ..unknown }
             })
         }

@@ -83,7 +83,7 @@ fn a_lost_write_fails_when_the_next_one_gets_its_version() {
 
 #[test]
 fn answers_that_contradict_each_other_fail_at_any_time() {
-    for (why, operations) in [
+    for (reason, operations) in [
         (
             "has two different values",
             vec![write(1, 10, 20), unanswered(valued(write(1, 10, 20), 5)), valued(read(1, 15, 16), 5)],
@@ -102,7 +102,7 @@ fn answers_that_contradict_each_other_fail_at_any_time() {
         ("more than all its writes", vec![write(9, 1, 2), read(9, 3, 4)]),
     ] {
         let (summary, _) = broken(operations);
-        assert!(summary.contains(why), "{summary}");
+        assert!(summary.contains(reason), "{summary}");
     }
 }
 
@@ -215,7 +215,7 @@ fn values_without_versions_are_judged_by_their_writes() {
         "{summary}"
     );
     assert_eq!(evidence.iter().map(|op| op.sent_us / 1_000).collect::<Vec<_>>(), [10, 30, 60]);
-    for (why, operations) in [
+    for (reason, operations) in [
         ("nothing was found", vec![write(1, 10, 20), read_nothing(30, 31)]),
         ("from the future", vec![write(1, 10, 20), read(2, 30, 31), write(2, 40, 50)]),
         ("that no request sent", vec![write(1, 1, 2), read(77, 10, 11)]),
@@ -225,7 +225,7 @@ fn values_without_versions_are_judged_by_their_writes() {
         ),
     ] {
         let (summary, _) = broken(of_version_1(operations));
-        assert!(summary.contains(why), "{summary}");
+        assert!(summary.contains(reason), "{summary}");
     }
     // The write was never answered, and a follower's read does not count.
     passes(of_version_1(vec![write(1, 10, 20), unanswered(write(2, 30, 40)), read(1, 60, 61)]));

@@ -103,8 +103,9 @@ pub fn check(facts: &Facts) -> Checked {
         {
             shifted.entry(by_s).or_default().add(&certificate, issued_s(facts, op));
         }
-        let invalid =
-            |why| violation(Code::CertificateInvalid, format!("certificate {serial} {why}"), vec![line(op)]);
+        let invalid = |reason| {
+            violation(Code::CertificateInvalid, format!("certificate {serial} {reason}"), vec![line(op)])
+        };
         violations.extend(faults.into_iter().map(invalid));
     }
     let revocations = Revocations::from_operations(&operations);

@@ -94,12 +94,12 @@ fn only_other_processes_and_the_hypervisor_excuse_a_failed_stage() {
     for own in [knee(20.0, 0.05, 0.0), knee(0.1, 0.05, 0.2)] {
         assert_eq!((own.verdict, own.measured), (Pass, Some(800.0)));
     }
-    for (excused, why) in [
+    for (excused, reason) in [
         (knee(20.0, 0.6, 0.0), "other processes kept the machine busy"),
         (knee(0.1, 0.6, 0.0), "other processes kept the machine busy"),
         (knee(20.0, 0.05, 0.2), "the hypervisor stalled the machine"),
     ] {
-        assert!(excused.verdict == Inconclusive && excused.note.contains(why), "{excused:?}");
+        assert!(excused.verdict == Inconclusive && excused.note.contains(reason), "{excused:?}");
     }
 }
 

@@ -128,7 +128,7 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
         let is_served = server.parsed.release.is_since(Product::OpenBao, [2, 7, 2])
             && !server.parsed.is_release_guessed
             && !server.is_tls();
-        let (severity, effect, why) = if is_served {
+        let (severity, effect, reason) = if is_served {
             (
                 Severity::Note,
                 "may fail",
@@ -140,7 +140,7 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
         let what = format!("The job {} {effect} whenever it reaches a standby", client.object.name);
         checked
             .add(severity, Code::SnapshotFromStandby, client.object.clone(), what)
-            .why(why)
+            .why(reason)
             .seen(format!(
                 "its {} is the service {}, which leads to standbys too",
                 client.variable,

@@ -64,7 +64,7 @@ pub fn rules_of_check(server: &Server, checked: &mut Checked) {
     }
     let found = match check_texts_in(&parsed.texts, &parsed.release, server.config.surroundings.clone()) {
         Ok(found) => found,
-        Err(why) => return checked.not_checked.push(format!("the server's configuration: {why}")),
+        Err(error) => return checked.not_checked.push(format!("the server's configuration: {error}")),
     };
     checked.unknown.extend(found.unknown);
     for mut finding in found.findings {

@@ -171,7 +171,7 @@ pub fn update_strategy(server: &Server, checked: &mut Checked) {
     if strategy == "OnDelete" || server.replicas() < 2 || !(has_voters || seals_all) {
         return;
     }
-    let why = match server.election() {
+    let reason = match server.election() {
         _ if seals_all => "a sealed pod counts as ready, so Kubernetes goes on until all servers are sealed",
         Election::Raft => {
             "Kubernetes goes on when a pod is ready, which is up to 20 s before the server may vote again; \
@@ -185,7 +185,7 @@ pub fn update_strategy(server: &Server, checked: &mut Checked) {
             server.set,
             "An update replaces the pods too fast, and the leader at any moment",
         )
-        .why(why)
+        .why(reason)
         .seen(format!("StatefulSet {}: updateStrategy {strategy}", server.name()))
         .fix(Fix::set("server.updateStrategyType", "OnDelete").advise(
             "after a change, delete the pods one by one, the leader last, and wait until each votes again",

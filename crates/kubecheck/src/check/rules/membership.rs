@@ -33,7 +33,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
                     .advise("until then, run one replica, after a backup of what each has stored"),
             );
     }
-    let (why, enough) = match election {
+    let (reason, enough) = match election {
         Election::Raft => (
             "Raft needs more than half of its voters, so only three or more servers survive the loss of one",
             3,
@@ -62,7 +62,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
     };
     checked
         .error(Code::TooFewReplicas, server.set, "Every restart of a pod is an outage")
-        .why(why)
+        .why(reason)
         .seen(seen)
         .fix(fix);
 }

@@ -300,7 +300,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         else {
             continue;
         };
-        let (severity, what, why) = match (state, server.unseals_itself()) {
+        let (severity, what, reason) = match (state, server.unseals_itself()) {
             (State::Sealed, Some(false)) => {
                 (Severity::Error, "A sealed server", "each restart forgets the unseal keys entered so far")
             }
@@ -317,7 +317,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         };
         checked
             .add(severity, Code::LivenessOfSealed, server.set, format!("{what} is restarted again and again"))
-            .why(format!("the probe takes it for a dead one, and {why}"))
+            .why(format!("the probe takes it for a dead one, and {reason}"))
             .seen(test.describe(name, state))
             .fix(fix);
     }
@@ -345,7 +345,7 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
     let fix = with_names_kept(server, Fix::set("server.readinessProbe.path", test.fixed(&usable, &unusable)));
     if let Some(state) = unusable.into_iter().find(|state| test.passes(*state)) {
         let who = if state == State::Sealed { "A sealed server" } else { "A server that is not initialised" };
-        let (severity, why) = match server.replicas() {
+        let (severity, reason) = match server.replicas() {
             ..2 => (
                 Severity::Warning,
                 "as without a readiness probe, Kubernetes reports a healthy pod while it serves nobody",
@@ -358,7 +358,7 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
         };
         checked
             .add(severity, Code::ReadyWhenSealed, server.set, format!("{who} counts as ready"))
-            .why(why)
+            .why(reason)
             .seen(test.describe(NAME, state))
             .fix(
                 fix.clone().advise(

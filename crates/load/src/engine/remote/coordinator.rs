@@ -140,9 +140,9 @@ impl Shares {
             let lanes = lanes.to_vec();
             runner.count(1);
             tokio::spawn(async move {
-                if let Err(why) = runner.lead(&lanes, orders).await {
+                if let Err(error) = runner.lead(&lanes, orders).await {
                     let reason =
-                        format!("runner {} was lost with its share of the reads: {why}", runner.number);
+                        format!("runner {} was lost with its share of the reads: {error}", runner.number);
                     runner.engine.journal.write(Event::HarnessError { reason });
                 }
                 runner.count(0);

@@ -66,11 +66,11 @@ async fn find_rotation(
     };
     let pinning: Vec<_> = verifiers.iter().filter(|verifier| verifier.has(&key["signing_key"])).collect();
     if pinning.is_empty() && period > DAY && at <= search.plan.until {
-        let why = format!(
+        let reason = format!(
             "It rotates on {}. Verifiers outside the cluster have to fetch the new key.",
             utc_date(at)
         );
-        search.uncovered(&path, &why);
+        search.uncovered(&path, &reason);
     }
     let mut logged = search.logged_below(&format!("{}oidc/token/", mount.path));
     logged.retain(|(logged, ..)| roles.iter().any(|(role, _)| role == logged));

@@ -38,9 +38,9 @@ pub fn find(search: &Search, leases: Vec<Lease>) -> HashSet<String> {
             && usage == Reissued
             && at.duration_since(lease.issued) > history.requests.span().max(DAY + MINUTE)
         {
-            let why = "Its clients get new credentials, but the log is shorter than their max TTL. A client \
+            let reason = "Its clients get new credentials, but the log is shorter than their max TTL. A client \
                        that does so only when it restarts still stops at that limit.";
-            search.uncovered(&lease.path, why);
+            search.uncovered(&lease.path, reason);
         }
         let kind = if lease.token.is_some() { EndingKind::Token } else { EndingKind::Lease };
         let client = lease.token.as_ref().or(lease.parent.as_ref()).map(|token| token.client_name.clone());

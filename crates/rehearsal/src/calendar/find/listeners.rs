@@ -47,9 +47,9 @@ fn read(path: &Path) -> Option<Vec<Vec<u8>>> {
 
 pub fn find(search: &Search, issuers: &[Certificate]) {
     let Some(files) = &search.plan.listeners else {
-        let why = "Without it, the certificates of the listeners are unknown, and max_lease_ttl is taken to \
+        let reason = "Without it, the certificates of the listeners are unknown, and max_lease_ttl is taken to \
                    be 32 days.";
-        return search.uncovered("--config", why);
+        return search.uncovered("--config", reason);
     };
     for ListenerFile { path, is_client_ca, certificates } in files {
         let Some(blocks) = certificates else {

@@ -58,9 +58,9 @@ pub async fn find(
             "It is more than a week old, and lacks all that was created since. Take a new one.",
         );
     } else if plan.fixed_clock.is_some() && age > MINUTE * 10 {
-        let why = "The clock of the copy cannot be set back, so it has removed what expired since the \
+        let reason = "The clock of the copy cannot be set back, so it has removed what expired since the \
                    snapshot. Use a snapshot that is less than 10 minutes old.";
-        search.undecided("--snapshot#clock", why);
+        search.undecided("--snapshot#clock", reason);
     }
     progress.step("compute the dates", began.elapsed());
     Ok(search.finish(scope))
@@ -72,11 +72,11 @@ fn note_plugins(search: &Search) {
         if is_among(DEPENDENT) {
             search.uncovered(&mount.path, "The service behind it has its own dates for accounts and keys.");
         } else if !is_among(SELF_CONTAINED) {
-            let why = format!(
+            let reason = format!(
                 "Only the leases of the plugin {} are known. Check what else ends in it.",
                 mount.plugin
             );
-            search.undecided(&mount.path, &why);
+            search.undecided(&mount.path, &reason);
         }
     }
 }

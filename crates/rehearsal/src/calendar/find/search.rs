@@ -90,9 +90,9 @@ impl<'s> Search<'s> {
         const OPTION: &str = "--audit-log";
         let CredentialHistory { requests, left_out, .. } = &self.history;
         if self.plan.audit_logs.is_empty() {
-            let why = "Without it, nothing shows who logs in again, which TTLs clients request for \
+            let reason = "Without it, nothing shows who logs in again, which TTLs clients request for \
                        certificates, or which batch tokens and client certificates are in use.";
-            self.uncovered(OPTION, why);
+            self.uncovered(OPTION, reason);
             return Coverage::NoLog;
         }
         if *left_out > 0 {
@@ -177,13 +177,13 @@ impl<'s> Search<'s> {
     }
 
     /// Names a gap that prevents a GO.
-    pub fn undecided(&self, path: &str, why: &str) {
-        self.gaps.borrow_mut().insert((Verdict::Inconclusive, path.to_owned(), why.to_owned()));
+    pub fn undecided(&self, path: &str, reason: &str) {
+        self.gaps.borrow_mut().insert((Verdict::Inconclusive, path.to_owned(), reason.to_owned()));
     }
 
     /// Names what the given files cannot show.
-    pub fn uncovered(&self, path: &str, why: &str) {
-        self.gaps.borrow_mut().insert((Verdict::Pass, path.to_owned(), why.to_owned()));
+    pub fn uncovered(&self, path: &str, reason: &str) {
+        self.gaps.borrow_mut().insert((Verdict::Pass, path.to_owned(), reason.to_owned()));
     }
 
     pub fn unread(&self, path: &str) {

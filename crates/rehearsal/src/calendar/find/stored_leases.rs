@@ -178,9 +178,9 @@ impl<'r> Reader<'r> {
             && lease.last_renewal.is_some()
             && expires.duration_since(issued) > max_ttl + MINUTE
         {
-            let why = "Leases live longer than the default max_lease_ttl allows, so the dates at which \
+            let reason = "Leases live longer than the default max_lease_ttl allows, so the dates at which \
                        renewals end are wrong. Pass the configuration of your servers.";
-            search.undecided("--config", why);
+            search.undecided("--config", reason);
         }
         Some(Some(lease))
     }

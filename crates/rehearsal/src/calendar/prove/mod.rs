@@ -30,12 +30,15 @@ const TRIALS_MAX: usize = 1000;
 const MINUTES_MAX: u64 = 8;
 
 /// Lists all that was not tried yet as computed.
-pub fn give_up(found: &mut [Found], why: &str) {
-    found.iter_mut().filter(|found| found.subject.is_some()).for_each(|found| found.conclude(computed(why)));
+pub fn give_up(found: &mut [Found], reason: &str) {
+    found
+        .iter_mut()
+        .filter(|found| found.subject.is_some())
+        .for_each(|found| found.conclude(computed(reason)));
 }
 
-fn computed(why: impl ToString) -> EndingProof {
-    EndingProof::Computed { why: why.to_string() }
+fn computed(reason: impl ToString) -> EndingProof {
+    EndingProof::Computed { why: reason.to_string() }
 }
 
 /// Returns how often the clock was moved.
@@ -104,7 +107,7 @@ async fn prepare_all(
         };
         match prepared {
             Ok(trial) => drop(trials.insert(index, trial)),
-            Err(why) => found.conclude(computed(why)),
+            Err(error) => found.conclude(computed(error)),
         }
         counter.add(1);
     }

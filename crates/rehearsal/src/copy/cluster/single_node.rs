@@ -289,8 +289,8 @@ impl CopiedCluster {
             // The store is open, but the operator's token is not known in it.
             Ok(_) => RollbackResult::Opened { inventory: None },
             // The server was not even started.
-            Err(BootstrapError::Cluster(ClusterError::Failed(why))) => {
-                progress.step(&format!("the way back was not tried: {why}"), began.elapsed());
+            Err(BootstrapError::Cluster(ClusterError::Failed(reason))) => {
+                progress.step(&format!("the way back was not tried: {reason}"), began.elapsed());
                 return;
             }
             Err(error) => RollbackResult::Refused { why: error.to_string() },

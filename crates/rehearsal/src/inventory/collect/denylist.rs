@@ -65,8 +65,8 @@ const PARTS: [(&str, &str); 32] = [
 pub(super) fn skip_reason(template: &str, mounts: &[Resource]) -> Option<&'static str> {
     let is_there =
         |part: &str| if part.starts_with('/') { template.contains(part) } else { template.starts_with(part) };
-    if let Some((_, why)) = PARTS.iter().find(|(part, _)| is_there(part)) {
-        return Some(why);
+    if let Some((_, reason)) = PARTS.iter().find(|(part, _)| is_there(part)) {
+        return Some(reason);
     }
     let mount = mounts.iter().filter_map(|mount| Some((mount, below(mount, template)?)));
     let (mount, rest) = mount.max_by_key(|(mount, _)| mount.path.len())?;

@@ -77,15 +77,15 @@ pub async fn take(client: &Client, options: &Options) -> Result<Inventory, Clien
         match (error, reader.namespace.as_str()) {
             (Ok(()), _) => {}
             // Without the mounts of the cluster there is no inventory.
-            (Err(why), "") => {
-                return Err(ClientError::NoAnswer { what: "the inventory".to_owned(), why: why.into() });
+            (Err(reason), "") => {
+                return Err(ClientError::NoAnswer { what: "the inventory".to_owned(), why: reason.into() });
             }
-            (Err(why), namespace) => {
+            (Err(reason), namespace) => {
                 inventory.unread.namespaces.push(namespace.to_owned());
                 inventory.not_asked.push(NotAsked {
                     what: format!("namespace {namespace}"),
                     count: 1,
-                    why: why.into(),
+                    why: reason.into(),
                 });
             }
         }
@@ -132,9 +132,13 @@ async fn read(reader: &NamespaceReader<'_>, inventory: &mut Inventory) -> Result
     inventory.counts.extend(counts::read(reader, &mounts).await);
     match settings::read(reader, &mounts, inventory).await {
         Ok(found) => resources.extend(found),
-        Err(why) => {
+        Err(error) => {
             inventory.unread.some_settings = true;
-            inventory.not_asked.push(NotAsked { what: "all settings".to_owned(), count: 1, why: why.into() });
+            inventory.not_asked.push(NotAsked {
+                what: "all settings".to_owned(),
+                count: 1,
+                why: error.into(),
+            });
         }
     }
     for connection in resources.iter_mut().filter(|resource| resource.kind == ResourceKind::Connection) {

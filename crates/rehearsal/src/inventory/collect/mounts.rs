@@ -54,7 +54,7 @@ const OWN: [&str; 8] =
 pub(super) async fn read(reader: &NamespaceReader<'_>, catalogue: &Catalogue) -> Result<Vec<Resource>> {
     let mut found = Vec::new();
     for (kind, table) in [(ResourceKind::Mount, "sys/mounts"), (ResourceKind::Auth, "sys/auth")] {
-        let data = reader.data(table).await.explain(|why| format!("{table}: {why}"))?;
+        let data = reader.data(table).await.explain(|error| format!("{table}: {error}"))?;
         let entries = data.as_object().into_iter().flatten().filter(|(_, entry)| entry["type"].is_string());
         let entries = entries.filter(|(_, entry)| !OWN.contains(&entry["type"].as_str().unwrap_or_default()));
         found.extend(entries.map(|(path, entry)| thing(reader, kind, path, entry)));

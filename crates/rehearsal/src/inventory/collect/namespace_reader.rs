@@ -82,7 +82,7 @@ pub(super) fn state(response: Result<Response>) -> ThingState {
             ThingState::Unknown { why: refused(&response) }
         }
         Ok(response) => ThingState::Stuck { why: refused(&response) },
-        Err(why) => ThingState::Unknown { why: why.into() },
+        Err(error) => ThingState::Unknown { why: error.into() },
     }
 }
 

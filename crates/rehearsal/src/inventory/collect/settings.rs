@@ -118,13 +118,13 @@ fn thing(reader: &NamespaceReader<'_>, mounts: &[Resource], path: &str, data: &V
 /// Counts equal reasons.
 fn summed(left_out: &[(String, String)]) -> Vec<NotAsked> {
     let mut reasons: BTreeMap<&str, (u64, &str)> = BTreeMap::new();
-    for (template, why) in left_out {
-        reasons.entry(why).or_insert((0, template)).0 += 1;
+    for (template, reason) in left_out {
+        reasons.entry(reason).or_insert((0, template)).0 += 1;
     }
-    let summary = |(why, (count, template)): (&str, (u64, &str))| NotAsked {
+    let summary = |(reason, (count, template)): (&str, (u64, &str))| NotAsked {
         what: if count == 1 { template.to_owned() } else { format!("{template} and similar paths") },
         count,
-        why: why.to_owned(),
+        why: reason.to_owned(),
     };
     reasons.into_iter().map(summary).collect()
 }

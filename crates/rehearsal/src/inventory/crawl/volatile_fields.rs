@@ -43,7 +43,7 @@ const PATHS: [(&str, &str); 26] = [
 /// Why a path is not compared; `None` when it is.
 pub fn left_out(path: &str) -> Option<&'static str> {
     let fits = |part: &str| if part.starts_with('/') { path.ends_with(part) } else { path.starts_with(part) };
-    PATHS.iter().find(|(part, _)| fits(part)).map(|(_, why)| *why)
+    PATHS.iter().find(|(part, _)| fits(part)).map(|(_, reason)| *reason)
 }
 
 /// The response without the fields that may differ.

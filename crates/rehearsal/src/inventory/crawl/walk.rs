@@ -128,8 +128,8 @@ pub async fn walk_within(
     for (template, path) in &described.paths {
         let template = template.trim_start_matches('/').trim_end_matches('/');
         let Some(get) = &path.get else { continue };
-        if let Some(why) = left_out(template).or_else(|| (scope.left_out)(template)) {
-            skipped.push((template.to_owned(), why.to_owned()));
+        if let Some(reason) = left_out(template).or_else(|| (scope.left_out)(template)) {
+            skipped.push((template.to_owned(), reason.to_owned()));
             continue;
         }
         let lists = get.parameters.iter().any(|parameter| parameter.name == "list");

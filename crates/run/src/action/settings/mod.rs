@@ -127,8 +127,8 @@ impl ActionContext {
             } else if response.status == 404 && state == State::Written {
                 read.unknown.push(setting.path);
             } else {
-                let why = format!("{}: status {} ({})", setting.path, response.status, response.errors());
-                read.refused.push(self.unsecret.clean(&why));
+                let reason = format!("{}: status {} ({})", setting.path, response.status, response.errors());
+                read.refused.push(self.unsecret.clean(&reason));
             }
         }
         Ok(())

@@ -84,8 +84,8 @@ pub(super) async fn start(
         let help = "no request gets through; does a node pass its health check?";
         response.map(drop).explain(|error| format!("{help} {error}"))
     };
-    if let Err(why) = wait(&mut process, SERVES_WITHIN, serves).await {
-        let Some(file) = file.filter(|file| file.text.contains(FIXED_CHECK_MARK)) else { return Err(why) };
+    if let Err(reason) = wait(&mut process, SERVES_WITHIN, serves).await {
+        let Some(file) = file.filter(|file| file.text.contains(FIXED_CHECK_MARK)) else { return Err(reason) };
         let cause = all_checked(&api).await?.describe();
         return Err(setting.account.fail(&file.path, "no node passes the balancer's health check", &cause));
     }
@@ -107,14 +107,14 @@ where
     let began = Instant::now();
     loop {
         let probed = tokio::time::timeout(within, probe()).await;
-        let Err(why) = probed.unwrap_or_else(|_| Err("it does not respond".into())) else {
+        let Err(error) = probed.unwrap_or_else(|_| Err("it does not respond".into())) else {
             return Ok(());
         };
         if let Some(ended) = process.why_ended() {
             return Err(ended.into());
         }
         if began.elapsed() >= within {
-            return Err(why.explain(|why| process.explain(&why.to_string())));
+            return Err(error.explain(|error| process.explain(&error.to_string())));
         }
         tokio::time::sleep(ASK_EVERY).await;
     }

@@ -201,12 +201,12 @@ mod tests {
 
     #[test]
     fn what_the_sandbox_lacks_is_named() {
-        for (given, why) in [
+        for (given, reason) in [
             ("vault { namespace = \"a\" }", "`namespace`"),
             ("pid_file = \"{{ folder }}/pid\"", "placeholder"),
             ("template { contents = \"{{ plugin `a` }}\" }", "`plugin`"),
         ] {
-            assert!(read(given).err().unwrap().to_string().contains(why), "{why}");
+            assert!(read(given).err().unwrap().to_string().contains(reason), "{reason}");
         }
     }
 }

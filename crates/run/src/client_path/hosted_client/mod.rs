@@ -100,7 +100,7 @@ impl Start<'_> {
         let config = client.config.as_ref().unwrap_or(&default);
         self.run_file(config, watching)
             .await
-            .inspect_err(|why| drop(setting.account.cannot_host(&config.path, why)))
+            .inspect_err(|error| drop(setting.account.cannot_host(&config.path, error)))
     }
 
     async fn run_file(

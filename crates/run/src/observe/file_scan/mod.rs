@@ -144,8 +144,8 @@ mod tests {
         assert!(clean.contains("audit_read") && clean.contains("plaintext_searched"), "{clean}");
         assert!(!clean.contains("harness_error"), "{clean}");
         let leaking = journal_after("a value: vqc0123456789ab-77\n").await;
-        let why = "the canary is in history.jsonl at byte 9 (raw)";
-        assert!(leaking.contains("harness_error") && leaking.contains(why), "{leaking}");
+        let reason = "the canary is in history.jsonl at byte 9 (raw)";
+        assert!(leaking.contains("harness_error") && leaking.contains(reason), "{leaking}");
         assert!(!leaking.contains("vqc0123456789ab"));
     }
 }

@@ -112,9 +112,9 @@ impl Sampler {
                 usage.new_leases = earlier.new_leases(metrics.created);
                 earlier.no_metrics = None;
             }
-            Some(Err(why)) if earlier.no_metrics != Some(why.to_string()) => {
-                earlier.no_metrics = Some(why.to_string());
-                usage.no_metrics = Some(why.into());
+            Some(Err(error)) if earlier.no_metrics != Some(error.to_string()) => {
+                earlier.no_metrics = Some(error.to_string());
+                usage.no_metrics = Some(error.into());
             }
             _ => {}
         }

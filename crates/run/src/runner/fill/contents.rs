@@ -113,7 +113,7 @@ impl<'a> Contents<'a> {
     async fn post(&self, (path, body): (String, String)) -> Result<RawResponse, RunError> {
         let began = Instant::now();
         loop {
-            let why = match self.load_client.post(&path, Some(self.token), &body, RESPONSE_WITHIN).await {
+            let reason = match self.load_client.post(&path, Some(self.token), &body, RESPONSE_WITHIN).await {
                 Ok(response) if response.status < 300 => return Ok(response),
                 Ok(response) => {
                     format!("status {}: {}", response.status, String::from_utf8_lossy(&response.body).trim())
@@ -121,7 +121,7 @@ impl<'a> Contents<'a> {
                 Err(failure) => format!("no response: {failure:?}"),
             };
             if began.elapsed() >= CREATED_WITHIN {
-                return Err(RunError::SetUp(format!("cannot fill the store: POST {path}: {why}")));
+                return Err(RunError::SetUp(format!("cannot fill the store: POST {path}: {reason}")));
             }
             tokio::time::sleep(AGAIN_AFTER).await;
         }

@@ -81,9 +81,9 @@ impl Timeline {
                 if !self.stop.wait(until_due()).await {
                     break;
                 }
-                if let Err(why) = self.ready(occurrence.step.when).await {
+                if let Err(error) = self.ready(occurrence.step.when).await {
                     // The following steps would wait for the same condition.
-                    self.skip(&occurrence.id, &occurrence.step, why.into());
+                    self.skip(&occurrence.id, &occurrence.step, error.into());
                     break;
                 }
                 self.stop.wait(occurrence.step.rest.unwrap_or_default().0).await;
@@ -127,8 +127,8 @@ impl Timeline {
                         () = self.perform(occurrence) => {}
                     }
                 }
-                Some(Err(why)) => {
-                    self.skip(&occurrence.id, &occurrence.step, why.into());
+                Some(Err(error)) => {
+                    self.skip(&occurrence.id, &occurrence.step, error.into());
                     self.progress.note("the load goes on, and faults resume when the cluster has recovered");
                     while let Some(Err(_)) = ready(when).await {
                         self.stop.wait(Duration::from_secs(1)).await;
@@ -341,8 +341,8 @@ impl Timeline {
             injected = fault.inject(&self.faults, id, nodes) => injected,
             // A fault that needs a heal is always injected completely first.
             () = self.stop.asked(), if may_break_off => {
-                let why = "the run was stopped before the fault took effect";
-                Injected { hit: Vec::new(), applied: Err(why.to_owned()) }
+                let error = "the run was stopped before the fault took effect";
+                Injected { hit: Vec::new(), applied: Err(error.to_owned()) }
             }
         };
         let Injected { hit, applied } = injected;
@@ -351,7 +351,7 @@ impl Timeline {
                 self.note_routine(&format!("{id} took effect: {evidence}"));
                 self.faults.journal.write_at(at_ms, Event::FaultApplied { fault: id.to_owned(), evidence });
             }
-            Err(why) => self.not_applied(id, why),
+            Err(error) => self.not_applied(id, error),
         }
         hit
     }

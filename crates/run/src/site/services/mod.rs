@@ -81,7 +81,7 @@ impl Services {
         config: &mut NodeConfig,
     ) -> Result<()> {
         let node = Consumer::new(site, host, front, config, &self.shared);
-        self.provide_to(&node, config).await.map_err(|why| site.account.cannot_host(config.path(), &why))
+        self.provide_to(&node, config).await.map_err(|error| site.account.cannot_host(config.path(), &error))
     }
 
     async fn provide_to(&self, node: &Consumer<'_>, config: &mut NodeConfig) -> Result<()> {

@@ -63,8 +63,8 @@ fn a_doubtful_assumption_is_decisive() {
 
 #[test]
 fn what_needs_a_person_or_aws_is_not_tried() {
-    let why = prepared(&[&aws("eu-west-1", "a"), &aws("eu-west-1", "alias/a")]).err().unwrap();
-    assert!(why.to_string().contains("only AWS knows"));
+    let reason = prepared(&[&aws("eu-west-1", "a"), &aws("eu-west-1", "alias/a")]).err().unwrap();
+    assert!(reason.to_string().contains("only AWS knows"));
     let host = NodeHost {
         next_config: vec![file("seal \"transit\" { disabled = \"true\" }")],
         ..Default::default()

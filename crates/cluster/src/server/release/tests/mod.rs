@@ -275,12 +275,15 @@ fn the_environment_names_a_mirror_and_a_key() {
     let both = from_variables("http://127.0.0.1:0/a/", "/k.asc");
     assert_eq!(both.folder("1.0.0").unwrap().as_str(), "http://127.0.0.1:0/a/1.0.0/");
     assert_eq!(both.key, Some("/k.asc".into()));
-    for (mirror, why) in [
+    for (mirror, reason) in [
         ("mirror.example/vault", "relative URL"),
         ("ftp://mirror.example/vault", "neither with http://"),
         ("https://me:secret@mirror.example/vault?x=1", "can follow"),
     ] {
         let error = from_variables(mirror, "").folder("1.0.0").unwrap_err().to_string();
-        assert!(error.contains(why) && error.contains("/VERSION/") && !error.contains("secret"), "{error}");
+        assert!(
+            error.contains(reason) && error.contains("/VERSION/") && !error.contains("secret"),
+            "{error}"
+        );
     }
 }
