@@ -22,7 +22,7 @@ pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
     }
     let account: Account = incidents.iter().map(|row| row.verdict).collect();
     let missed = incidents.iter().filter(|row| row.verdict == Verdict::Fail);
-    let violations = missed.map(|row| Violation { summary: sentence(row), ..Violation::default() }).collect();
+    let violations = missed.map(missed_alert).collect();
     let mut metrics = InvariantMetrics::default();
     metrics.alerts = Some(Box::new(AlertCoverage { incidents, firings }));
     let none =
@@ -36,6 +36,13 @@ pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
         violations,
         metrics: Some(metrics),
     })
+}
+
+/// An alert that does not come is no safety violation. The objective `alerts` decides what it counts for.
+fn missed_alert(row: &IncidentRow) -> Violation {
+    let mut violation = Violation { summary: sentence(row), ..Violation::default() };
+    violation.details.is_only_late = true;
+    violation
 }
 
 pub(super) fn sentence(row: &IncidentRow) -> String {

@@ -115,6 +115,14 @@ fn an_outage_that_paged_nobody_fails_if_it_was_long_enough() {
 }
 
 #[test]
+fn an_outage_that_paged_nobody_is_no_safety_violation() {
+    let result = crate::verdict::judge(&watched(leaderless(65.0), &[NO_LEADER], &[]));
+    let incidents = result.invariants.iter().find(|row| row.id == vaultquake_model::ALERTED_ROW).unwrap();
+    let outcomes: Vec<_> = incidents.violations.iter().map(|violation| violation.outcome()).collect();
+    assert!(!outcomes.is_empty() && !outcomes.contains(&vaultquake_model::CheckOutcome::Violated));
+}
+
+#[test]
 fn an_incident_says_which_alert_reported_it_and_how_late() {
     let run = watched(sealed(), &[SEALED], &[(SEALED, "n3", 21.0, 91.0), (SEALED, "n2", 40.0, 60.0)]);
     assert_alerts(&run, Pass, "Sealed fired for n2, n3");
