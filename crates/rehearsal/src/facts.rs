@@ -173,11 +173,10 @@ fn copy_step(
         outage_ms: Some(step.outage_ms),
         outage_of: step.outage_of.clone(),
         memory_bytes: copied.and_then(|copied| copied.memory_until(&step.node, end)),
-        last_words: run
-            .filter(|_| step.back_ms.is_none())
-            .and_then(|run| last_words(run, &step.node))
-            .into_iter()
-            .collect::<Vec<_>>(),
+        last_words: match run {
+            Some(run) if step.back_ms.is_none() => last_words(run, &step.node).into_iter().collect(),
+            _ => Vec::new(),
+        },
     }
 }
 

@@ -46,8 +46,11 @@ fn add_jobs(facts: &Facts, operations: &mut Operations, setting: &Setting) {
     backup.jobs = running
         .into_iter()
         .map(|job| {
-            let of_job =
-                job.doubt.filter(|_| !facts.backup.is_known()).and(Some("this job backs the store up"));
+            let of_job = if job.doubt.is_some() && !facts.backup.is_known() {
+                Some("this job backs the store up")
+            } else {
+                None
+            };
             Uncertain::new(job, guess.as_deref().or(of_job))
         })
         .collect::<Vec<_>>();

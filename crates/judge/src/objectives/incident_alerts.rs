@@ -123,8 +123,11 @@ impl<'c, 'f> Case<'c, 'f> {
     fn judge(&self) -> (Verdict, String) {
         let reports: Vec<_> = self.reports().collect();
         let certain = if reports.is_empty() { self.unreported() } else { self.lasted(reports.clone()) };
+        if certain.0 == Verdict::Pass {
+            return certain;
+        }
         let doubtful = || self.doubtful.iter().filter(|((rule, it), _)| self.is_in_time(rule, it));
-        let Some(((rule, it), reason)) = doubtful().next().filter(|_| certain.0 != Verdict::Pass) else {
+        let Some(((rule, it), reason)) = doubtful().next() else {
             return certain;
         };
         // A silence that remains even with the doubtful alerts is certain.

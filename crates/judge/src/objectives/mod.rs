@@ -123,11 +123,15 @@ pub fn judge(facts: &Facts, promise: &Promise, lost: &LostWrites) -> ObjectiveRo
         return unjudged(promise, "the scenario expects it and its blueprint promises nothing".into());
     };
     let storage = facts.run.info.scenario.storage();
-    if let Some(reason) = only_with_raft(&promise.id).filter(|_| !storage.is_raft()) {
+    if !storage.is_raft()
+        && let Some(reason) = only_with_raft(&promise.id)
+    {
         return row(promise, Measurement::unknown(format!("not judged: with {storage} {reason}")).into());
     }
     let not_on_a_copy = ObjectiveId::from_id(&promise.id).and_then(|id| id.criterion().not_on_a_copy);
-    if let Some(reason) = not_on_a_copy.filter(|_| facts.run.info.scenario.deployment.from_snapshot) {
+    if facts.run.info.scenario.deployment.from_snapshot
+        && let Some(reason) = not_on_a_copy
+    {
         return unjudged(promise, reason.into());
     }
     let judged = match (ServiceLevel::of(&promise.id), ObjectiveId::from_id(&promise.id)) {

@@ -134,7 +134,8 @@ fn backend(route: &NginxRoute, is_bare: bool) -> Backend {
             .all("server")
             .filter_map(|own| Server::new("", own.word(1), own.has("resolve")))
             .collect(),
-        None => Server::new("", route.target(), false).filter(|_| !is_bare).into_iter().collect::<Vec<_>>(),
+        None if is_bare => Vec::new(),
+        None => Server::new("", route.target(), false).into_iter().collect(),
     };
     let verifies_clients = is_on("ssl_verify_client");
     let mut binds: Vec<_> =
