@@ -114,9 +114,9 @@ pub mod conformance {
 
 pub mod copied {
     pub use crate::released::backends::CopiedCluster;
+    pub use vaultquake_cluster::sandbox::leftovers::{ROOM, WAY_BACK, expect_copy, remove_copy};
+    pub use vaultquake_cluster::snapshot::{SealSeen, SnapshotSeen, look_into};
     pub use vaultquake_rehearsal::copy::{CopyPlan, ReadSoFar};
-    pub use vaultquake_rehearsal::leftovers::{ROOM, WAY_BACK, expect_copy, remove_copy};
-    pub use vaultquake_rehearsal::snapshot::{SealSeen, SnapshotSeen, look_into};
 }
 
 pub mod docker {
@@ -160,11 +160,13 @@ pub mod fault {
 pub mod helper {
     pub use vaultquake_cluster::services::{
         AWS_KEY, ActiveAlert, AwsKms, Collector, CollectorError, Database, Installation, KmsError,
-        Kubernetes, Login, MonitorLog, MonitorLog as Heard, PostgresError, Prometheus, PrometheusError,
-        Redis, RedisAddress, RedisError, RedisSession, RedisWatch, RoleFacts, RulesSeen, SCRAPE_EVERY,
-        SealKms, SealKmsError, ServerAccess, Session, SqlResult, SqlResult as Ran, Stored, TABLE,
+        Kubernetes, Login, PostgresError, Prometheus, PrometheusError, RedisError, RoleFacts, RulesSeen,
+        SCRAPE_EVERY, SealKms, SealKmsError, ServerAccess, Session, SqlResult, SqlResult as Ran, TABLE,
         TempDatabase, TempDatabase as Scratch, Watched, fetch_or_find, find, find_kms, find_prometheus,
         find_redis, remove_left,
+    };
+    pub use vaultquake_conformance::redis::{
+        MonitorLog, MonitorLog as Heard, Redis, RedisAddress, RedisSession, RedisWatch, Stored,
     };
 }
 

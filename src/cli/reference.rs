@@ -1,9 +1,9 @@
 //! Generates the reference of the book from the code, and checks that `docs/reference` is current.
 //! `VAULTQUAKE_UPDATE_DOCS=1 cargo test --lib reference` renews it.
 
-use super::args::help;
-use super::commands::scenarios::shipped;
 use serde_json::Value;
+use vaultquake_cli::args::help;
+use vaultquake_cli::commands::scenarios::shipped;
 use vaultquake_configcheck::Code;
 use vaultquake_model::{
     CheckOutcome, Criterion, Excuse, FaultKind, InvariantId, ObjectiveId, ViolationCode, Workload,

@@ -159,7 +159,7 @@ impl CopiedCluster {
         ca_file: Option<&Path>,
         progress: &dyn Progress,
     ) -> Result<Credentials, BootstrapError> {
-        self.0.bring_up(cluster, copy::Joining::ByApi { ca_file }, progress).await
+        self.0.bring_up(cluster, vaultquake_run::snapshot_copy::Joining::ByApi { ca_file }, progress).await
     }
     forward! {
         access() -> Credentials; seal_stanza() -> Option<&str>; kms_open() -> KmsOpen; kms_close_for_good() -> ();

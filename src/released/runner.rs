@@ -13,6 +13,7 @@ use vaultquake_cluster::bootstrap;
 use vaultquake_cluster::services::{Collector, Database, Installation, SealKms};
 use vaultquake_model::record::{Journal, RecordError, RunFolder};
 use vaultquake_model::{Blueprint, Inventory, Seal, Server};
+use vaultquake_rehearsal::in_a_run;
 use vaultquake_run::runner::{self, Front, Progress, RunEnd, RunError, Stop};
 
 /// The variants are described at [`runner::BackendChoice`].
@@ -124,7 +125,7 @@ pub async fn inventory_of_snapshot(
     folder: &RunFolder,
     progress: &dyn Progress,
 ) -> Result<Inventory, RunError> {
-    runner::inventory_of_snapshot(copied.inner(), program, &scenario.inner(), folder, progress).await
+    in_a_run::inventory_of_snapshot(copied.inner(), program, &scenario.inner(), folder, progress).await
 }
 
 /// The fields and methods are described at [`runner::Testbed`].

@@ -182,8 +182,13 @@ impl Bench {
         let _registered = self.interrupts.register(stop).ok_or_else(stopped)?;
         let drill = variant.plan.drill(event).ok_or_else(stopped)?;
         let seed = rand::random_range(1..1_000_000);
-        let run =
-            self.laboratory.run(&variant.folder.join(file_name(event)), &variant.twin, seed, siblings, stop);
+        let run = self.laboratory.run(
+            &variant.folder.join(file_name(event)),
+            variant.twin.clone(),
+            seed,
+            siblings,
+            stop,
+        );
         if let Ok(LaboratoryOutcome::Judged(run)) = &run {
             let folder = Path::new("runs").join(run.folder.file_name().unwrap_or_default());
             variant.violations.record(event, &folder, &run.result);

@@ -4,7 +4,6 @@ use crate::bench::Bench;
 use crate::drilling::{Session, risks_so_far};
 use crate::equipment::{Equipment, open_laboratory, server_candidates, state_server};
 use crate::logged_growth::LoggedGrowth;
-use crate::options::AssessOptions;
 use crate::plan::{Setting, Timing, storage};
 use crate::sizes::{Capacity, trials};
 use crate::variant::Variant;
@@ -16,14 +15,15 @@ use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
 use vaultquake_driver::interrupts::Interrupts;
-use vaultquake_driver::options::CheckFormat;
+use vaultquake_driver::options::{AssessOptions, CheckFormat};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::schedule::{BusyShare, Places};
-use vaultquake_driver::traffic::{self, Rates};
 use vaultquake_driver::writable_folders::check_out;
 use vaultquake_intake::{Deployment, Facts, UnreadFile};
 use vaultquake_model::{Storage, Verdict, Version};
 use vaultquake_run::runner::Stop;
+use vaultquake_traffic as traffic;
+use vaultquake_traffic::Rates;
 
 pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     if options.policy {

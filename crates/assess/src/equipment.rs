@@ -1,16 +1,15 @@
 //! Finds the server that the files name, for the drills.
 
-use crate::options::AssessOptions;
 use std::path::Path;
 use vaultquake_configcheck::Release;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::laboratory::Laboratory;
-use vaultquake_driver::options::{DEFAULT_SERVER, ServerChoice};
+use vaultquake_driver::options::{AssessOptions, DEFAULT_SERVER, ServerChoice};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_intake::{Fact, Facts, Place};
 use vaultquake_model::{Product, Server};
 
-pub use vaultquake_driver::twin::{Equipment, runs};
+pub use vaultquake_twin::{Equipment, runs};
 
 /// The servers to try, as `--server` takes them. The first is the one that the user or the files name.
 pub fn server_candidates(options: &AssessOptions, facts: &Facts) -> Vec<String> {

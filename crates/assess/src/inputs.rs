@@ -4,7 +4,7 @@ use std::path::PathBuf;
 use vaultquake_intake::{Deployment, Edit, Placed, Promises, UnreadFile};
 use vaultquake_model::error::Result;
 
-pub use vaultquake_driver::twin::files::{choose, command_for_sheet, refusal};
+pub use vaultquake_twin::files::{choose, command_for_sheet, refusal};
 
 /// The deployment with this name or the only one, and the files that are of no known kind.
 pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(Deployment, Vec<PathBuf>)> {

@@ -23,7 +23,7 @@ mod experiments;
 mod forecast;
 mod inputs;
 mod logged_growth;
-mod options;
+
 mod page;
 mod plan;
 mod questions;
@@ -48,5 +48,5 @@ mod testing;
 
 pub use assessment::schema;
 pub use command::{assess, show_trend};
-pub use options::AssessOptions;
+
 pub use vaultquake_intake::promises_schema;

@@ -1,13 +1,13 @@
 //! The restore drill and the calendar. Each is a `rehearse` of its own, because it needs a sandbox.
 
 use crate::bench::Bench;
-use crate::options::AssessOptions;
 use serde::de::DeserializeOwned;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
 use vaultquake_cluster::machine::own_program;
+use vaultquake_driver::options::AssessOptions;
 use vaultquake_intake::Deployment;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Calendar, RESTORE_HTML, RESTORE_JSON, RestoreReport, bail};

@@ -6,9 +6,9 @@ use crate::logged_growth::LoggedGrowth;
 use crate::rehearsals::Rehearsed;
 use crate::words::{about, capitalised, duration};
 use std::path::PathBuf;
-use vaultquake_driver::traffic::Rates;
 use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring};
 use vaultquake_model::{Calendar, RestoreReport, Span, Verdict, counted};
+use vaultquake_traffic::Rates;
 
 /// What ends within the month of the forecast is a risk.
 const SOON: jiff::SignedDuration = jiff::SignedDuration::from_hours(30 * 24);

@@ -8,9 +8,9 @@ use crate::violations::Violations;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
-use vaultquake_driver::twin::{Sources, Twin};
 use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::{FileDifference, FileFailure};
+use vaultquake_twin::{Sources, Twin};
 
 pub struct Variant {
     /// Tells its runs from those of others in the progress. The user's own files have none.

@@ -4,7 +4,9 @@
 //! Internal: the library is the crate `vaultquake`.
 
 pub mod backend;
+pub mod bolt;
 pub mod bootstrap;
+pub mod crawl;
 pub mod docker;
 pub mod hosts;
 pub mod jwt;
@@ -14,4 +16,6 @@ pub mod netns;
 pub mod proxy;
 pub mod sandbox;
 pub mod server;
+pub mod server_log;
 pub mod services;
+pub mod snapshot;

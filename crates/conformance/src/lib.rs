@@ -30,6 +30,7 @@ mod known_divergences;
 mod leadership;
 mod predicates;
 mod prove_cases_can_fail;
+pub mod redis;
 mod response;
 mod response_mutation;
 mod server_under_test;

@@ -1,6 +1,7 @@
 //! The service under test: one that already runs, or a command that is started with its own cluster and
 //! Redis.
 
+use crate::redis::{Redis, RedisAddress};
 use crate::response_mutation::Received;
 use crate::{CaseError, Checked};
 use reqwest::Method;
@@ -18,7 +19,6 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, Credentials};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
 use vaultquake_cluster::machine::{ChildProcess, describe};
-use vaultquake_cluster::services::{Redis, RedisAddress};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::put_whole;
 use vaultquake_model::{Server, bail};

@@ -2,13 +2,13 @@
 //! all entries, and uses those of its own kinds.
 
 use crate::error::{CommandError, usage};
+use crate::tools;
 use jiff::civil::Date;
 use serde_json::{Value, json};
 use serde_saphyr::Spanned;
 use std::collections::BTreeMap;
 use std::path::Path;
 use vaultquake_configcheck::{Code, Finding, nearest};
-use vaultquake_conformance::{Divergences, config_service};
 use vaultquake_input::line_and_message;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
@@ -98,13 +98,6 @@ impl AcceptFile {
         self.findings
     }
 
-    /// The built-in divergences and the accepted ones.
-    pub fn into_divergences(self) -> Result<Divergences, CommandError> {
-        let mut divergences = Divergences::committed().map_err(CommandError::setup)?;
-        self.cases.into_iter().for_each(|(case, server, reason)| divergences.accept(case, server, &reason));
-        Ok(divergences)
-    }
-
     /// The error has the line.
     pub(crate) fn parse(text: &str) -> Result<Self, (u64, String)> {
         Self::parse_on(text, today())
@@ -169,17 +162,23 @@ impl AcceptFile {
                 });
             }
             "case" => {
-                let cases = vaultquake_conformance::all().into_iter().chain(config_service::cases());
-                let help = "`vaultquake conform --list` lists them";
-                find(&name, cases.map(|case| case.id), "there is no such case", help)?;
+                if let Some(tools) = tools::installed() {
+                    find(
+                        &name,
+                        tools.case_ids(),
+                        "there is no such case",
+                        "`vaultquake conform --list` lists them",
+                    )?;
+                }
                 self.cases.push((name, server(get("server"))?, reason));
             }
             "finding" => {
                 let Some((law, _)) = name.split_once(": ") else {
                     bail!("write the finding as the report does, in quotes: \"LAW: SUBJECT\"");
                 };
-                let help = "the report lists the laws";
-                find(law, vaultquake_explore::Law::ALL.map(|law| law.name()), "there is no such law", help)?;
+                if let Some(tools) = tools::installed() {
+                    find(law, tools.law_names(), "there is no such law", "the report lists the laws")?;
+                }
                 self.explored.push((name, server(get("server"))?, reason));
             }
             "check" => {

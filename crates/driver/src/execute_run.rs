@@ -9,10 +9,10 @@ use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, KubeOptions, RunOptions, command_line};
 use crate::parallel_jobs::Job;
 use crate::progress_output::{Console, TaskConsole};
-use crate::rehearse::CheckedSnapshot;
 use crate::runner_container::run_beside_nodes;
 use crate::server_under_test::ServerUnderTest;
 use crate::shell::shell_quote;
+use crate::snapshot_sandbox::SnapshotSandbox;
 use crate::write_reports::{JudgedRun, RunDetails, judge_with_details, leak};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -64,7 +64,7 @@ pub fn execute_run(
     options: &RunOptions,
     job: &Job,
     target: &ServerUnderTest,
-    snapshot: Option<&CheckedSnapshot>,
+    snapshot: Option<&dyn SnapshotSandbox>,
     terminal: &Arc<Console>,
     siblings: &ParallelRuns,
     stop: &Stop,

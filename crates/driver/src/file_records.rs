@@ -22,7 +22,7 @@ pub struct FileRecords {
 impl FileRecords {
     /// The scenario with which the run is repeated, if a file has failed for want of something that
     /// production may have.
-    pub(crate) fn fallback(&self, scenario: &Scenario) -> Option<Scenario> {
+    pub fn fallback(&self, scenario: &Scenario) -> Option<Scenario> {
         let failure = self.failure.as_ref().filter(|failure| failure.may_be_ours)?;
         let reason = format!("in the sandbox, {}: {}", failure.what, failure.cause);
         let mut scenario = scenario.clone();
@@ -34,7 +34,7 @@ impl FileRecords {
         Some(scenario)
     }
 
-    pub(crate) fn read(folder: &RunFolder) -> Self {
+    pub fn read(folder: &RunFolder) -> Self {
         let mut records = Self { folder: folder.root().to_owned(), ..Self::default() };
         let lines = File::open(folder.journal())
             .into_iter()

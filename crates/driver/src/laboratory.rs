@@ -1,6 +1,7 @@
 //! Runs scenario files side by side and without output, for a command that reads their results itself.
 
 use crate::client_programs::{SearchPath, find_programs};
+use crate::cluster_description::ClusterDescription;
 use crate::error::CommandError;
 use crate::execute_run::{HarnessError, RunOutcome, execute_run};
 use crate::file_records::FileRecords;
@@ -9,7 +10,6 @@ use crate::options::{RunOptions, ServerChoice};
 use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
-use crate::twin::Twin;
 use crate::write_reports::RunDetails;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -78,7 +78,7 @@ impl Laboratory {
     pub fn run(
         &self,
         file: &Path,
-        twin: &Arc<Twin>,
+        twin: Arc<dyn ClusterDescription>,
         seed: u64,
         siblings: &ParallelRuns,
         stop: &Stop,

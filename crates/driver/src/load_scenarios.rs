@@ -1,8 +1,8 @@
 //! Reads and checks the scenario files of a command line before anything is started.
 
+use crate::cluster_description::{self, ClusterDescription};
 use crate::error::{CommandError, usage};
 use crate::options::RunOptions;
-use crate::twin::Twin;
 use std::path::PathBuf;
 use std::sync::Arc;
 use vaultquake_judge::verdict::{latencies_before_actions, thin_load};
@@ -26,7 +26,7 @@ pub struct LoadedScenario {
     /// What `--for` has changed.
     pub stretched: Vec<String>,
     /// The cluster that it runs on.
-    pub twin: Arc<Twin>,
+    pub twin: Arc<dyn ClusterDescription>,
 }
 
 impl LoadedScenario {
@@ -56,11 +56,11 @@ impl LoadedScenario {
 
     /// # Errors
     /// What the scenario needs and the twin does not have, such as TLS or unseal keys.
-    pub fn use_twin(&mut self, twin: &Arc<Twin>) -> Result<()> {
+    pub fn use_twin(&mut self, twin: Arc<dyn ClusterDescription>) -> Result<()> {
         if let Some(scenario) = twin.load(&self.path, self.rules.as_ref())? {
             self.scenario = scenario;
         }
-        self.twin = twin.clone();
+        self.twin = twin;
         Ok(())
     }
 }
@@ -104,7 +104,7 @@ pub fn load_scenarios_with(
                 known_findings,
                 rules: rules.clone(),
                 stretched: Vec::new(),
-                twin: Arc::default(),
+                twin: cluster_description::of_blueprints(),
             }),
             Err(error) => errors.push(error.to_string()),
         }

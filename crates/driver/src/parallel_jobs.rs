@@ -89,7 +89,7 @@ mod tests {
         let mut scenario = load_scenario(&path).unwrap();
         scenario.expect = expect.iter().map(|id| id.to_string()).collect();
         LoadedScenario {
-            twin: Default::default(),
+            twin: crate::cluster_description::of_blueprints(),
             path,
             source: None,
             scenario,

@@ -11,13 +11,12 @@ use crate::load_scenarios::{LoadedScenario, load_scenarios, load_scenarios_with,
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
-use crate::rehearse::CheckedSnapshot;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
-use crate::storage;
-use crate::suite;
+use crate::snapshot_sandbox::SnapshotSandbox;
 use crate::twin_of_run::{TwinOfRun, show_plan};
 use crate::upgrade_versions::resolve_versions;
 use crate::writable_folders::check_out;
+use crate::{storage, suite};
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};
 use vaultquake_judge::compare;
@@ -59,7 +58,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let interrupts = Interrupts::listen()?;
     let TwinOfRun { ref options, twin, snapshot } = TwinOfRun::read(options, &terminal, &interrupts)?;
     let flag_or = |short_form| if twin.is_whole() { "--like" } else { short_form };
-    keep_fitting(&mut planned, flag_or("--config"), |planned| planned.use_twin(&twin))?;
+    keep_fitting(&mut planned, flag_or("--config"), |planned| planned.use_twin(twin.clone()))?;
     if let Some(file) = &options.accept {
         let accepted = AcceptFile::from_option(Some(file))?;
         accepted.ended.iter().for_each(|remark| terminal.line(remark));
@@ -95,7 +94,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs.unwrap_or(1));
     warn_of_too_many(&rounds, &terminal);
     let _lock = terminal.lock_machine()?;
-    let Some(ended) = run_rounds(options, &rounds, &servers, snapshot.as_ref(), &terminal, &interrupts)
+    let Some(ended) = run_rounds(options, &rounds, &servers, snapshot.as_deref(), &terminal, &interrupts)
     else {
         return Ok(Exit::Interrupted);
     };
@@ -225,7 +224,7 @@ fn run_rounds(
     options: &RunOptions,
     rounds: &[Round],
     servers: &Servers,
-    snapshot: Option<&CheckedSnapshot>,
+    snapshot: Option<&dyn SnapshotSandbox>,
     terminal: &Arc<Console>,
     interrupts: &Interrupts,
 ) -> Option<Vec<(Option<RunResult>, Exit)>> {

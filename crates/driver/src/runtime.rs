@@ -16,7 +16,7 @@ pub fn runtime() -> Result<Runtime, RuntimeError> {
 }
 
 /// `None` if a stop is requested before the work is done.
-pub(crate) async fn until_stopped<T>(stop: &Stop, work: impl Future<Output = T>) -> Option<T> {
+pub async fn until_stopped<T>(stop: &Stop, work: impl Future<Output = T>) -> Option<T> {
     tokio::select! {
         done = work => Some(done),
         () = stop.asked() => None,

@@ -125,7 +125,7 @@ impl ServerUnderTest {
     }
 }
 
-pub(super) fn as_process(
+pub fn as_process(
     choice: &ServerChoice,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerUnderTest, CommandError> {
@@ -136,7 +136,7 @@ pub(super) fn as_process(
     Ok(ServerUnderTest::new(backend, about, overrides, Some(server.path)))
 }
 
-pub(super) fn in_containers(
+pub fn in_containers(
     choice: &ServerChoice,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerUnderTest, CommandError> {

@@ -35,7 +35,7 @@ const RENDERED: [&str; 7] = [
     REHEARSAL_JSON,
 ];
 
-pub(crate) const REHEARSAL_JSON: &str = "copy.json";
+pub const REHEARSAL_JSON: &str = "copy.json";
 
 /// Judging is silent for so many seconds, and then says this often how far it is.
 const PROGRESS_EVERY_S: u64 = 5;
@@ -178,7 +178,7 @@ pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
 
 /// Finds the first secret in the files that were made from the run. A folder that was shared without its
 /// private part has no list of secrets to search for.
-pub(crate) fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
+pub fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
     let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(None) };
     let search = Search::new(&secrets.secrets, &[])?;
     for name in RENDERED {

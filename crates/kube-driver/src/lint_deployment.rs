@@ -1,7 +1,7 @@
 //! `vaultquake kube check` with access to a running cluster.
 
 use crate::connect::{open, runtime};
-use vaultquake_driver::check_deployment;
+use vaultquake_check_driver::check_deployment;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::options::KubeCheckOptions;

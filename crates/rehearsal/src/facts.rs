@@ -1,6 +1,6 @@
 //! Puts the results of all steps together, as the facts that the verdict is made from.
 
-use crate::copy::{CopiedCluster, ReadSoFar, read_part};
+use crate::copy::{CopiedCluster, ReadSoFar};
 use crate::inventory::logs::group;
 use crate::plan;
 use crate::sandbox::{Rehearsal, RunPlan, Sandbox};
@@ -8,6 +8,7 @@ use crate::sides::Comparison;
 use jiff::Timestamp;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
+use vaultquake_cluster::server_log::read_part;
 use vaultquake_model::record::{RunFolder, RunSource, SavedRun};
 use vaultquake_model::{
     Aborted, Cause, CheckOutcome, ConfigChange, CopyFacts, CopyLoad, CopyStage, CopyStep, Deployment, Event,

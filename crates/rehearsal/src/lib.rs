@@ -4,30 +4,25 @@
 //! The modules are in the order of the flow. `run --snapshot` and `blueprint from-snapshot` share the first
 //! three steps.
 //!
-//! 1. [`snapshot`] reads the file, and [`preflight`] refuses what cannot work.
+//! 1. [`vaultquake_cluster::snapshot`] reads the file, and [`preflight`] refuses what cannot work.
 //! 2. [`sandbox`] takes the job to a process without a network.
 //! 3. [`copy`] restores the snapshot there, and [`inventory`] reads what the copy holds.
 //! 4. [`sides`] starts one node as the cluster is and one as it will be, and [`replay`] sends the requests of
 //!    its clients to both. The result is a [`sides::Comparison`].
-//! 5. An ordinary run upgrades the copy under load, by the timeline of [`plan`]. It ends with
-//!    [`after_upgrade`] and the way back.
+//! 5. An ordinary run upgrades the copy under load, by the timeline of [`plan`]. It ends with an
+//!    inventory and the way back. [`in_a_run`] has what the run needs of the copy.
 //! 6. [`facts`] puts the results of these steps together.
 //! 7. [`verdict`] turns the facts into the sheet, and [`plan`] writes down the steps that ran. They touch
 //!    nothing live.
-//! 8. [`leftovers`] removes the copy.
+//! 8. [`vaultquake_cluster::sandbox::leftovers`] removes the copy.
 //!
 //! For `--ahead`, [`calendar`] takes the place of steps 4 to 7. For `--restore`, [`backups`] chooses the
 //! snapshot, and [`restore_drill`] takes their place. For `--migrate`, [`old_store`] reads another storage,
 //! and [`storage_migration`] moves it.
 //!
-//! A run can have a copy as its backend, so the crate `run` depends on this one. That is why the function
-//! that calls steps 4 to 7 in turn is above both, in `driver::rehearse::upgrade`.
+//! The crate `rehearsal-driver` has the commands. Its module `upgrade` calls steps 4 to 7 in turn.
 //!
 //! Internal: the library is the crate `vaultquake`.
-
-pub mod snapshot;
-
-pub mod bolt;
 
 pub mod old_store;
 
@@ -47,7 +42,7 @@ pub mod sides;
 
 pub mod replay;
 
-pub mod after_upgrade;
+pub mod in_a_run;
 
 pub mod facts;
 
@@ -60,7 +55,5 @@ pub mod calendar;
 pub mod restore_drill;
 
 pub mod storage_migration;
-
-pub mod leftovers;
 
 mod json;

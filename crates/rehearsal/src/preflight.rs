@@ -1,12 +1,12 @@
 //! What is refused before anything starts, each with its reason and a way out.
 
 use crate::copy::NamespaceKeys;
-use crate::snapshot::{SealSeen, SnapshotSeen, look_into};
 use std::fs::File;
 use std::io;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::{free_disk_mib, free_memory_mib};
+use vaultquake_cluster::snapshot::{SealSeen, SnapshotSeen, look_into};
 use vaultquake_input::read_unseal_or_recovery_keys;
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};

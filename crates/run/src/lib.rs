@@ -15,5 +15,6 @@ pub mod observe;
 pub mod runner;
 pub mod site;
 mod snapshot;
+pub mod snapshot_copy;
 pub mod store;
 pub mod watchdog;

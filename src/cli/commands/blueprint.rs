@@ -1,19 +1,19 @@
 //! `vaultquake blueprint`: writes a blueprint file that is like an existing cluster. It only reads from the
 //! cluster, or from a copy of it.
 
-use crate::cli::args::{BlueprintCommand, FromClusterArgs};
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
+use vaultquake_cli::args::{BlueprintCommand, FromClusterArgs};
 use vaultquake_driver::attach::client;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::rehearse::blueprint_of_snapshot;
 use vaultquake_driver::runtime::runtime;
 use vaultquake_driver::shell::shell_quote;
 use vaultquake_input::shown;
 use vaultquake_rehearsal::inventory::collect::{Options, take};
+use vaultquake_rehearsal_driver::blueprint_of_snapshot;
 use vaultquake_scenario::{blueprint_from_text, write_blueprint};
 
 const SHOWN_LINES: usize = 60;

@@ -1,7 +1,7 @@
 //! `vaultquake compare`: the metrics of two sets of finished runs.
 
-use crate::cli::args::CompareArgs;
 use std::path::Path;
+use vaultquake_cli::args::CompareArgs;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_judge::compare;
@@ -68,9 +68,9 @@ pub fn runs(path: &Path) -> Option<Vec<PastRun>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::args::{Cli, Command};
     use crate::cli::commands::trend::trend;
     use clap::Parser;
+    use vaultquake_cli::args::{Cli, Command};
     use vaultquake_driver::run_index::INDEX;
     use vaultquake_judge::verdict::judge;
     use vaultquake_model::record::RunFolder;

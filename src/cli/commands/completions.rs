@@ -1,6 +1,6 @@
 //! `vaultquake completions`.
 
-use crate::cli::args::help;
+use vaultquake_cli::args::help;
 
 pub fn completions(shell: clap_complete::Shell) -> String {
     let all = help::command();

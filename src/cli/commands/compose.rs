@@ -1,7 +1,7 @@
 //! `vaultquake compose`.
 
-use crate::cli::args::ComposeArgs;
 use std::path::Path;
+use vaultquake_cli::args::ComposeArgs;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::local::compose::{self, COMPOSE_FILE, ComposeError};

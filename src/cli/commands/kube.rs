@@ -1,7 +1,7 @@
 //! `vaultquake kube` and the hidden commands for pods. Their library is optional, because it depends on many
 //! others.
 
-use crate::cli::args::{Command, KubeCommand};
+use vaultquake_cli::args::{Command, KubeCommand};
 use vaultquake_driver::exit::Exit;
 #[cfg(feature = "kubernetes")]
 pub use vaultquake_kube_driver::run;
@@ -28,7 +28,7 @@ pub fn kube(command: Command) -> Exit {
 pub fn kube(command: Command) -> Exit {
     match command {
         Command::Kube { command: KubeCommand::Check(args) } => {
-            vaultquake_driver::check_deployment::check(&args, &|| Err(missing()))
+            vaultquake_check_driver::check_deployment::check(&args, &|| Err(missing()))
         }
         _ => missing().report(),
     }

@@ -1,7 +1,7 @@
 //! `vaultquake manual`.
 
-use crate::cli::args::help;
 use std::path::Path;
+use vaultquake_cli::args::help;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::outln;

@@ -1,7 +1,7 @@
 //! `vaultquake server`.
 
-use crate::cli::args::ServerCommand;
 use crate::cli::server::{install, list_table, make_images};
+use vaultquake_cli::args::ServerCommand;
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec};
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;

@@ -1,6 +1,6 @@
 //! `vaultquake up` and `vaultquake down`.
 
-use crate::cli::args::UpArgs;
+use vaultquake_cli::args::UpArgs;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
@@ -48,7 +48,7 @@ pub fn up(args: &UpArgs) -> Exit {
 
 fn request(args: &UpArgs, terminal: &TaskConsole) -> Result<UpRequest, Exit> {
     if args.like.is_given() {
-        let request = UpRequest::of_twin(&args.like, &args.server, &mut |text| terminal.line(text));
+        let request = vaultquake_twin::up_request(&args.like, &args.server, &mut |text| terminal.line(text));
         let request = request.inspect_err(|_| terminal.finish()).map_err(CommandError::report)?;
         for (label, text) in request.deployment.provenance.iter().flat_map(|twin| twin.lines()) {
             terminal.line(&format!("{label}: {text}"));

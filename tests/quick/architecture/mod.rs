@@ -1,6 +1,7 @@
 //! Checks the rules of the architecture that Cargo cannot enforce: no cycles between the modules of a crate,
 //! no access to live systems in code that judges runs, and a few rules for every file.
 
+mod core_alone;
 mod import_cycles;
 mod plain_rust;
 mod redirects;

@@ -8,7 +8,7 @@ use vaultquake_intake::Place;
 pub fn sarif(risks: &[Risk], undecided: &[String], deployment: &Place) -> serde_json::Value {
     let finding = |risk: &Risk| risk.as_finding().at(risk.places.iter().chain([deployment]).cloned());
     let remarks = undecided.iter().map(|doubt| (Severity::Warning, doubt.clone()));
-    vaultquake_driver::sarif::log(
+    vaultquake_check_driver::sarif::log(
         &risks.iter().map(finding).collect::<Vec<_>>(),
         &remarks.collect::<Vec<_>>(),
     )

@@ -5,11 +5,11 @@
 
 use super::choice::{Choice, Fault, at, healed_after, node, step};
 use super::{Setting, storage, upkeep};
-use vaultquake_driver::twin::timing::{election_s, switch_s};
 use vaultquake_intake::{AuditDevice, Code, Deployment, Event, Route, Unsealer, share_a_folder};
 use vaultquake_model::{
     Between, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, Workload,
 };
+use vaultquake_twin::timing::{election_s, switch_s};
 
 /// A longer fault would take too much of the time limit.
 const HOLD_MAX_S: u64 = 150;

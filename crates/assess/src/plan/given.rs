@@ -5,7 +5,7 @@ use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::NodeHost;
 use vaultquake_scenario::Node;
 
-pub use vaultquake_driver::twin::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
+pub use vaultquake_twin::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
 
 const INLINE_CHARACTERS_MAX: usize = 80;
 

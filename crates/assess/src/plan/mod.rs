@@ -25,10 +25,10 @@ use choice::Choice;
 use given::GivenHost;
 use route::ClientRoute;
 use std::path::Path;
-use vaultquake_driver::traffic::Rates;
 use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{FileDifference, Span, Storage};
+use vaultquake_traffic::Rates;
 
 /// The id of the balancer in the scenarios.
 pub const BALANCER: &str = "balancer";
@@ -165,7 +165,7 @@ impl Plan {
                 deployment.running.as_ref().map(running::differences).unwrap_or_default(),
                 typos::differences(&given),
                 rules
-                    .map(|rules| vaultquake_driver::twin::alerts::differences(rules, alerts::scale(rules)))
+                    .map(|rules| vaultquake_twin::alerts::differences(rules, alerts::scale(rules)))
                     .unwrap_or_default(),
             ]
             .concat(),

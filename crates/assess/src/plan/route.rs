@@ -5,10 +5,10 @@ use super::BALANCER;
 use super::given::GivenFile;
 use crate::equipment::Equipment;
 use serde_json::json;
-use vaultquake_driver::twin::{Entrance, following_the_leader};
 use vaultquake_intake::{Client, Deployment};
 use vaultquake_model as model;
 use vaultquake_scenario::{Node, map};
+use vaultquake_twin::{Entrance, following_the_leader};
 
 /// Each client is a process in every drill.
 const CLIENTS_MAX: usize = 3;

@@ -19,11 +19,14 @@ mod audit;
 mod database;
 mod deployment;
 mod engines;
+mod generate_root;
+mod hang_detection;
 mod identities;
 mod node_health;
 mod quick_start;
 mod raft_init;
 mod resource_log;
+pub mod restore;
 mod store_cache;
 mod unseal;
 
@@ -33,6 +36,7 @@ pub use deployment::{
     Logins, apply, apply_with, choose_token_ids, login, make_operator, policy_name, tenant_id,
     tenant_policies,
 };
+pub use generate_root::make_root_token;
 pub use identities::{Identities, remove_identities};
 pub use node_health::{HEALTH_CHECK, NodeHealth, wait_for_redundancy, wait_until_healthy};
 pub use quick_start::QuickStart;

@@ -21,6 +21,7 @@ mod core_dumps;
 mod error;
 mod interfaces;
 mod kms_tunnel;
+pub mod leftovers;
 mod local_kms;
 pub(crate) mod loopback;
 mod no_network;

@@ -51,7 +51,7 @@ pub use prometheus::{
     ActiveAlert, NODE_LABEL, Prometheus, PrometheusError, RulesSeen, SCRAPE_EVERY, Scraping, Target, Watched,
     find_prometheus,
 };
-pub use redis::{MonitorLog, Redis, RedisAddress, RedisError, RedisSession, RedisWatch, Stored, find_redis};
+pub use redis::{RedisError, find_redis};
 pub use seal_kms::SealKms;
 pub use storage::{
     FilledStorage, PostgresStore, STORAGE_FOLDER, StorageAccess, StoragePlan, StorageServer, find_consul,

@@ -5,6 +5,7 @@ use super::add_alone;
 use super::concurrent_clients::{Fate, Found, KeyState, Read, Traffic, Write, first, found_in, numbered};
 use super::service_client::{Service, found, value};
 use crate::predicates::integer_in;
+use crate::redis::{RedisSession, RedisWatch};
 use crate::service_under_test::ServiceUnderTest;
 use crate::{CaseError, Cases, Checked, Response};
 use reqwest::Method;
@@ -12,7 +13,6 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
-use vaultquake_cluster::services::{RedisSession, RedisWatch};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

@@ -4,6 +4,7 @@
 use super::add_alone;
 use super::service_client::{Service, found, says, value};
 use crate::predicates::integer_in;
+use crate::redis::{RedisAddress, RedisSession, RedisWatch};
 use crate::response_mutation::{Received, request_name};
 use crate::service_under_test::ServiceUnderTest;
 use crate::{CaseError, Cases, Checked, Response};
@@ -11,7 +12,6 @@ use reqwest::Method;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::time::{Duration, Instant};
-use vaultquake_cluster::services::{RedisAddress, RedisSession, RedisWatch};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

@@ -1,5 +1,6 @@
 //! A case's access to the service, and to the cluster and the Redis behind it. Each case uses its own names.
 
+use crate::redis::{RedisSession, RedisWatch};
 use crate::response_mutation::{Received, request_name};
 use crate::service_under_test::ServiceUnderTest;
 use crate::{CaseContext, CaseError, Checked, Response};
@@ -7,7 +8,6 @@ use rand::RngExt;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex, PoisonError};
-use vaultquake_cluster::services::{RedisSession, RedisWatch};
 use vaultquake_model::secret_scan::{Search, Secret};
 
 #[derive(Clone)]

@@ -21,7 +21,7 @@ const SYSTEM_CAS: [&str; 4] = [
 type Take<'t> = &'t mut dyn FnMut(&str, &str) -> Option<String>;
 
 /// The options of a command. The environment says the rest.
-pub(crate) struct Options<'a> {
+pub struct Options<'a> {
     addr: Option<&'a str>,
     ca_cert: Option<&'a Path>,
     token_file: Option<&'a Path>,
@@ -31,14 +31,14 @@ pub(crate) struct Options<'a> {
 
 pub struct Connection {
     pub endpoint: Endpoint,
-    pub(crate) tls: TlsSettings,
+    pub tls: TlsSettings,
     pub proxies: ProxySettings,
     pub namespace: Option<String>,
     pub token: Option<String>,
 }
 
 #[derive(Default)]
-pub(crate) struct TlsSettings {
+pub struct TlsSettings {
     material: Option<TlsMaterial>,
     pub ca_cert: Option<PathBuf>,
     /// How messages name the trusted CA.
@@ -71,7 +71,7 @@ impl<'a> Options<'a> {
 
 impl Connection {
     /// `variable` reads an environment variable. `notify` reports which variables are used.
-    pub(crate) fn resolve(
+    pub fn resolve(
         options: &Options,
         variable: &dyn Fn(&str) -> Option<String>,
         notify: &mut dyn FnMut(&str),
@@ -260,7 +260,7 @@ fn trusted_ca(
 }
 
 /// A variable that is set but blank counts as missing.
-pub(crate) fn variable_of_this_process(name: &str) -> Option<String> {
+pub fn variable_of_this_process(name: &str) -> Option<String> {
     std::env::var(name).ok().filter(|value| !value.trim().is_empty())
 }
 

@@ -1,7 +1,7 @@
 //! `vaultquake attach`: prepares for attaching to an existing cluster. Changes no cluster.
 
 mod balancer;
-pub(crate) mod connection;
+pub mod connection;
 mod discover;
 mod file_template;
 mod from_env;

@@ -2,6 +2,7 @@
 //! back.
 
 mod application;
+mod assess;
 mod attach;
 mod check;
 pub mod command_line;
@@ -14,6 +15,7 @@ mod shard;
 mod values;
 
 pub use application::ApplicationOptions;
+pub use assess::AssessOptions;
 pub use attach::*;
 pub use check::*;
 pub use conform::*;

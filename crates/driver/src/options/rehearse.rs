@@ -66,7 +66,7 @@ pub struct CopyOptions {
 
 impl CopyOptions {
     /// Refuses an option that lacks another.
-    pub(crate) fn check(&self) -> Result<(), String> {
+    pub fn check(&self) -> Result<(), String> {
         let given = [
             ("--keys", self.keys.is_some()),
             ("--seal", self.seal.is_some()),
@@ -83,7 +83,7 @@ impl CopyOptions {
         }
     }
 
-    pub(crate) fn files(&self) -> Option<SnapshotOptions> {
+    pub fn files(&self) -> Option<SnapshotOptions> {
         let Self { snapshot, keys, seal, more_keys, plugins } = self.clone();
         Some(SnapshotOptions { snapshot: snapshot?, keys: keys?, seal, more_keys, plugins })
     }
@@ -186,7 +186,7 @@ pub enum ChangeList {
 }
 
 impl RehearseOptions {
-    pub(crate) fn gate(&self) -> Gate {
+    pub fn gate(&self) -> Gate {
         let [breaks, gains, undecided] = [ChangeList::Breaks, ChangeList::Gains, ChangeList::Undecided]
             .map(|list| self.fail_on.is_empty() || self.fail_on.contains(&list));
         Gate { breaks, gains, undecided }

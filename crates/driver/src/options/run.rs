@@ -53,7 +53,7 @@ pub struct RunOptions {
     #[arg(value_parser = path_parser(), long = "audit-log", alias = "traffic", value_name = "LOG")]
     pub traffic: Vec<PathBuf>,
     /// For --audit-log: 2 sends the requests of a minute in 30 s [default: 1]
-    #[arg(value_parser = crate::traffic::parse_speed, long, value_name = "FACTOR")]
+    #[arg(value_parser = super::parse_speed, long, value_name = "FACTOR")]
     pub speed: Option<f64>,
     /// Storage of the nodes; a PostgreSQL or Consul is started for the run [default: the scenario's, or raft]
     #[arg(long, value_name = "KIND", value_parser = storage_parser())]

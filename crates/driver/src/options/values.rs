@@ -33,3 +33,9 @@ pub fn backend_parser(backends: &[Backend]) -> impl TypedValueParser<Value = Bac
     PossibleValuesParser::new(backends.iter().filter_map(Backend::to_possible_value))
         .try_map(|name| Backend::from_str(&name, false))
 }
+
+/// Parses the value of `--speed`.
+pub fn parse_speed(text: &str) -> Result<f64, &'static str> {
+    let speed = text.parse().ok().filter(|speed| (0.01..=1_000.0).contains(speed));
+    speed.ok_or("write a factor from 0.01 to 1000, such as 2")
+}

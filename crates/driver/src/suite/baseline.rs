@@ -41,7 +41,7 @@ impl Baseline {
 
     /// For the files of `--against`, which need not be in Git.
     pub fn with_edits_of(self, tonight: &TwinOfRun) -> Self {
-        Self { edits: edits(&self.launcher.cluster.twin.spec, &tonight.twin.spec), ..self }
+        Self { edits: edits(self.launcher.cluster.twin.spec(), tonight.twin.spec()), ..self }
     }
 
     /// # Errors

@@ -3,6 +3,7 @@
 
 use super::plan::SuiteEntry;
 use crate::client_programs::{SearchPath, find_programs};
+use crate::cluster_description::ClusterDescription;
 use crate::error::CommandError;
 use crate::execute_run::{HarnessError, RunOutcome, execute_run};
 use crate::options::{Backend, RunOptions};
@@ -10,7 +11,6 @@ use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::storage;
-use crate::twin::Twin;
 use crate::twin_of_run::TwinOfRun;
 use crate::upgrade_versions::{resolve_versions, version_before};
 use std::collections::BTreeMap;
@@ -96,7 +96,15 @@ impl Launcher {
             }
             Ok(target) => {
                 let job = Job { place: 0, planned: &entry.planned, seed: entry.seed };
-                execute_run(&options, &job, &target, self.cluster.snapshot.as_ref(), &console, siblings, stop)
+                execute_run(
+                    &options,
+                    &job,
+                    &target,
+                    self.cluster.snapshot.as_deref(),
+                    &console,
+                    siblings,
+                    stop,
+                )
             }
         };
         self.has_wrong_keys.fetch_or(matches!(outcome, RunOutcome::WrongKeys(_)), Ordering::Relaxed);
@@ -146,9 +154,9 @@ impl Launcher {
 
 pub fn put_on_twin(
     SuiteEntry { item, planned, estimate, .. }: &mut SuiteEntry,
-    twin: &Arc<Twin>,
+    twin: &Arc<dyn ClusterDescription>,
 ) -> Result<()> {
-    if let Some(own) = twin.spec.server.as_ref().filter(|_| twin.is_whole()) {
+    if let Some(own) = twin.spec().server.as_ref().filter(|_| twin.is_whole()) {
         let named = item.upgrade.as_ref().map(|pair| &pair.from).or(item.server.as_ref());
         if let Some(named) = named.filter(|named| *named != own) {
             bail!("the suite runs it on {named}, and your cluster runs {own}");
@@ -157,7 +165,7 @@ pub fn put_on_twin(
             bail!("it upgrades your cluster; name the next version with --to");
         }
     }
-    planned.use_twin(twin)?;
+    planned.use_twin(twin.clone())?;
     // Behind a balancer, faults last longer.
     *estimate = estimated_duration(&planned.scenario, item.backend).0;
     twin.fit(&mut planned.scenario, item.backend)

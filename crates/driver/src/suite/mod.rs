@@ -199,7 +199,7 @@ fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
 }
 
 /// The plan of a night in words, and its scenarios with their seeds.
-pub(crate) fn preview(
+pub fn preview(
     path: &Path,
     seed: Option<u64>,
     date: Option<jiff::civil::Date>,

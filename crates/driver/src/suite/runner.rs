@@ -316,8 +316,10 @@ mod tests {
     fn begin(mut plan: Plan, options: RunOptions) -> SuiteRunner {
         plan.tonight.dedup_by(|next, entry| next.item == entry.item);
         let history = HistoryFile::read(&options.out, String::new()).unwrap();
-        let launcher =
-            Launcher::new(TwinOfRun { options, twin: Arc::default(), snapshot: None }, Console::new());
+        let launcher = Launcher::new(
+            TwinOfRun { options, twin: crate::cluster_description::of_blueprints(), snapshot: None },
+            Console::new(),
+        );
         SuiteRunner::new(plan, NightEvidence::default(), launcher, None, history, Console::new())
     }
 

@@ -26,13 +26,13 @@ pub fn terms(
         .chain(plan.spare.iter().map(|entry| &entry.planned).filter(is_own))
         .cloned()
         .collect();
-    others.retain_mut(|planned| planned.use_twin(twin).is_ok());
+    others.retain_mut(|planned| planned.use_twin(twin.clone()).is_ok());
     let tonight =
         plan.tonight.iter().map(|entry| &entry.planned).filter(|planned| twin.is_whole() || is_own(planned));
     let scenarios: Vec<_> = others.iter().chain(tonight).map(|planned| &planned.scenario).collect();
     // It has its row even if no scenario of tonight has a failover.
     let mut promises: Vec<_> =
-        twin.spec.failover_promise(ObjectiveId::FailoverMttr.name()).into_iter().collect();
+        twin.spec().failover_promise(ObjectiveId::FailoverMttr.name()).into_iter().collect();
     for scenario in &scenarios {
         for objective in &scenario.blueprint.objectives {
             if scenario.source_of_limit(objective) != Objective::DEFAULT_SOURCE
@@ -86,8 +86,11 @@ mod tests {
         let path = vaultquake_scenario::shipped_suites().remove(0);
         let plan = expand_suite(&path, Night { number: 1, first_seed: 1 }).unwrap();
         for (server, has_known_failures) in [("openbao@2.7.2", false), ("vault=/bin/vault", true)] {
-            let mut cluster =
-                TwinOfRun { options: RunOptions::default(), twin: Default::default(), snapshot: None };
+            let mut cluster = TwinOfRun {
+                options: RunOptions::default(),
+                twin: crate::cluster_description::of_blueprints(),
+                snapshot: None,
+            };
             cluster.options.server.server = server.into();
             let night = terms(&plan, &cluster, Vec::new(), true);
             assert_eq!(night.promises, plan.tonight[0].planned.scenario.blueprint.objectives);

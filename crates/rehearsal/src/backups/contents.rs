@@ -1,7 +1,6 @@
 //! Counts the entries of a snapshot by mount. Keys are not encrypted, so this needs no key. Holds one entry
 //! in memory at a time.
 
-use crate::snapshot::{STATE, field, number};
 use flate2::read::GzDecoder;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,6 +8,7 @@ use std::io::{self, BufRead, BufReader, Read};
 use std::ops::ControlFlow;
 use std::path::Path;
 use vaultquake_cluster::machine::Sha256;
+use vaultquake_cluster::snapshot::{STATE, field, number};
 use vaultquake_model::StoredSize;
 
 /// Has the cluster's id, and is written once.
@@ -119,9 +119,9 @@ fn read_entry(state: &mut impl BufRead, value: &mut Vec<u8>) -> io::Result<Vec<u
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::snapshot::testing::{packed, snapshot};
     use rand::rngs::ChaCha12Rng;
     use rand::{RngExt, SeedableRng};
+    use vaultquake_cluster::snapshot::testing::{packed, snapshot};
 
     fn of(entries: &[(&str, &str)]) -> Contents {
         Contents::read(&snapshot(entries)[..]).unwrap()

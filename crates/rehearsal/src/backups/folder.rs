@@ -5,7 +5,6 @@
 //! snapshot by its name.
 
 use crate::preflight::SAVE;
-use crate::snapshot::{META, STATE, packed_at};
 use flate2::read::GzDecoder;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
@@ -13,6 +12,7 @@ use std::collections::HashSet;
 use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
+use vaultquake_cluster::snapshot::{META, STATE, packed_at};
 use vaultquake_model::SnapshotTimeSource;
 use vaultquake_model::error::{Context, Result};
 
@@ -137,7 +137,7 @@ fn beginning(file: File) -> Option<Beginning> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::snapshot::testing::packed;
+    use vaultquake_cluster::snapshot::testing::packed;
 
     /// Each file has a name, a time and whether it begins like a snapshot. Returns the names, the newest
     /// first.

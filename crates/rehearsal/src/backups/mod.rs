@@ -10,10 +10,10 @@ pub(crate) use contents::{folder_of, for_each_entry};
 pub use folder::SnapshotFile;
 pub use write_rate::LoggedWrites;
 
-use crate::snapshot::look_into;
 use serde::{Deserialize, Serialize};
 use std::fs::File;
 use std::path::{Path, PathBuf};
+use vaultquake_cluster::snapshot::look_into;
 use vaultquake_model::error::{Context, Result};
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -81,7 +81,7 @@ fn condition_of(file: &SnapshotFile, progress: &dyn Fn(&str)) -> Result<Conditio
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::snapshot::testing::snapshot;
+    use vaultquake_cluster::snapshot::testing::snapshot;
 
     #[test]
     fn a_broken_newest_file_is_never_skipped() {

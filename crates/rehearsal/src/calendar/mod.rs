@@ -22,12 +22,12 @@ mod wording;
 pub use find::listener_files;
 pub use judge::{CalendarFacts, judge_calendar};
 
-use crate::copy::first_end;
 use crate::sandbox::{LookAhead, Sandbox};
 use moving_copy::MovingCopy;
 use std::time::Instant;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_cluster::bootstrap::restore::first_end;
 use vaultquake_model::CalendarScope;
 use vaultquake_model::error::Result;
 

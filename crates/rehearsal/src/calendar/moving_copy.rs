@@ -5,7 +5,7 @@
 //! machine's clock.
 
 use super::time::{HOUR, after, unix_time};
-use crate::copy::{CopiedCluster, SingleNode, first_end, serve_again};
+use crate::copy::{CopiedCluster, SingleNode};
 use crate::json::string;
 use crate::replay::{Server, disable_audit};
 use crate::sandbox::{LookAhead, Sandbox};
@@ -15,6 +15,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, Signal, active_node};
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_cluster::bootstrap::restore::{first_end, serve_again};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

@@ -2,14 +2,12 @@
 //! upgrade.
 
 use super::peak_memory::peak_bytes;
-use super::restore::OPENS_WITHIN;
-use std::time::{Duration, Instant};
-use vaultquake_client::{Client, wait_until};
+use std::time::Instant;
+use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, Signal, active_node};
-use vaultquake_cluster::bootstrap::{BootstrapError, unseal, wait_for_redundancy};
+use vaultquake_cluster::bootstrap::restore::{OPENS_WITHIN, serve_again};
+use vaultquake_cluster::bootstrap::{BootstrapError, wait_for_redundancy};
 use vaultquake_model::{CopyStage, CopyStep};
-
-const EVERY: Duration = Duration::from_millis(20);
 
 /// Restarts the nodes one by one, the leader last. `steps` also gets the step that failed.
 pub async fn restart_all(
@@ -77,13 +75,4 @@ async fn restart(
     step.active_ms = step.active_ms.or_else(|| Some(since(began)));
     let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
     Ok(wait_for_redundancy(&operator, cluster.founders().len(), OPENS_WITHIN).await?)
-}
-
-/// Unseals a started node, and waits until it serves.
-pub async fn serve_again(node: &Node, access: &Credentials) -> Result<(), BootstrapError> {
-    let client = Client::new(&node.endpoint)?;
-    unseal(&client, access, OPENS_WITHIN).await?;
-    let serves = || async { Ok(client.get("sys/health?standbyok=true&perfstandbyok=true").await?) };
-    wait_until(&format!("{} serves again", node.id), OPENS_WITHIN, EVERY, serves).await?;
-    Ok(())
 }

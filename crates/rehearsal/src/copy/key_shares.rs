@@ -1,12 +1,11 @@
 //! Finds the key shares that open a copy. A server says only whether a whole set works, and not which of its
 //! shares is wrong.
 
-use super::generate_root::make_root_token;
-use super::restore::{OPENS_WITHIN, wait_until_active};
 use serde_json::json;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Credentials;
-use vaultquake_cluster::bootstrap::{BootstrapError, unseal};
+use vaultquake_cluster::bootstrap::restore::{OPENS_WITHIN, wait_until_active};
+use vaultquake_cluster::bootstrap::{BootstrapError, make_root_token, unseal};
 
 /// So many shares give at most 924 sets.
 const SEARCHED_MAX: usize = 12;

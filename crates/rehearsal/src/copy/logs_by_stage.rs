@@ -1,15 +1,10 @@
 //! Divides the servers' logs into the stages of a rehearsal.
 
 use crate::inventory::logs::{attempts, group};
-use std::fs::File;
-use std::io::{self, Read, Seek, SeekFrom};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::server_log::read_part;
 use vaultquake_model::{CopyStage, EgressAttempt, NodeId, StageLogs};
-
-/// More than this is not read of one node in one stage. A server that repeats itself has logged everything
-/// long before.
-const STAGE_BYTES_MAX: u64 = 64 << 20;
 
 /// The part of one log that belongs to one stage.
 struct Part {
@@ -48,15 +43,6 @@ impl StagedLogs {
         }
         (logs, tried)
     }
-}
-
-pub fn read_part(log: &Path, from: u64, to: Option<u64>) -> io::Result<String> {
-    let mut file = File::open(log)?;
-    file.seek(SeekFrom::Start(from))?;
-    let length = to.map_or(STAGE_BYTES_MAX, |to| to.saturating_sub(from).min(STAGE_BYTES_MAX));
-    let mut bytes = Vec::new();
-    file.take(length).read_to_end(&mut bytes)?;
-    Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
 #[cfg(test)]

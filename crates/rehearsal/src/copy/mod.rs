@@ -13,28 +13,22 @@
 mod background_reader;
 mod baseline_restart;
 mod cluster;
-mod generate_root;
-mod hang_detection;
+
 mod key_shares;
 mod lift_quotas;
 mod logs_by_stage;
 mod namespaces;
 mod peak_memory;
-mod restore;
+
 mod seal;
 mod secret_scan;
 mod truncate_audit;
 
 pub use background_reader::ReadSoFar;
-pub use baseline_restart::serve_again;
-pub use cluster::{CopiedCluster, CopyPlan, Joining, Joins, SingleNode, first_end};
-pub use generate_root::make_root_token;
-pub use logs_by_stage::read_part;
+pub use cluster::{CopiedCluster, CopyPlan, SingleNode};
 pub use namespaces::NamespaceKeys;
-pub use restore::restore;
 
 pub(crate) use cluster::{MoreKeys, cause_of, prepare_nodes, unless_ended};
 pub(crate) use key_shares::{KeyShares, try_each_share};
 pub(crate) use lift_quotas::lift_quotas;
-pub(crate) use restore::OPENS_WITHIN;
 pub(crate) use truncate_audit::keep_audit_short;

@@ -1,5 +1,5 @@
 //! What a cluster holds, read without changing it, and the meaning of its log messages.
 
 pub mod collect;
-pub mod crawl;
+
 pub mod logs;

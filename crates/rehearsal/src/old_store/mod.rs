@@ -11,13 +11,13 @@ mod tests;
 
 pub(crate) use file_folder::write_entry;
 
-use crate::snapshot::{SealSeen, SnapshotSeen};
 use crate::wrapped_keys::WrappedKeys;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{BufRead, BufReader};
 use std::path::Path;
+use vaultquake_cluster::snapshot::{SealSeen, SnapshotSeen};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

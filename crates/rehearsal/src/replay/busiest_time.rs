@@ -1,15 +1,7 @@
 //! Chooses the part of a log that a run plays. A log of a day begins at night, so it is the busiest part.
 
-use std::time::Duration;
 use vaultquake_auditlog::Arrival;
-
-/// How much of a log a run plays, in the log's own time.
-#[derive(Clone, Copy)]
-pub struct Reach {
-    /// If the cluster recovers at once.
-    pub usual: Duration,
-    pub longest: Duration,
-}
+use vaultquake_run::snapshot_copy::Reach;
 
 /// `arrivals` are in their order.
 pub fn busiest(arrivals: &[Arrival], reach: Reach) -> &[Arrival] {
@@ -35,6 +27,7 @@ pub fn busiest(arrivals: &[Arrival], reach: Reach) -> &[Arrival] {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use std::time::Duration;
 
     fn played(seconds: &[u64]) -> Vec<u64> {
         let arrival = |second: &u64| Arrival { at: Duration::from_secs(*second), request: None };

@@ -5,7 +5,7 @@
 //! cluster's. Each is tried first. Writes are tried twice, because a load repeats them.
 
 use super::audit_replay::{self, Logged, Sender};
-use super::busiest_time::{Reach, busiest};
+use super::busiest_time::busiest;
 use super::client_identity::{ANONYMOUS, Client, all_clients, make_tokens};
 use super::compared_server::{Server, for_each};
 use super::engine_requests::Objects;
@@ -21,27 +21,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::Duration;
 use vaultquake_auditlog::{self as auditlog, ARRIVALS_MAX, Arrival, Traffic};
-use vaultquake_client::PreparedRequest;
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
 use vaultquake_model::{LogFate, Omission, TrafficShare, Workload};
-
-pub struct Playlist {
-    /// Reads, writes and logins, if the log has any.
-    pub tracks: BTreeMap<Workload, Track>,
-    /// The time after which the tracks begin again.
-    pub period: Duration,
-    pub share: TrafficShare,
-    /// The copy trusts these credentials for as long as the value lives.
-    _logins: Logins,
-}
-
-#[derive(Default)]
-pub struct Track {
-    pub requests: Vec<PreparedRequest>,
-    /// In their order, each with the index of its request.
-    pub arrivals: Vec<(Duration, u32)>,
-}
+use vaultquake_run::snapshot_copy::{Playlist, Reach, Track};
 
 /// One distinct request of the logs.
 struct Candidate {
@@ -54,52 +37,49 @@ struct Candidate {
     client: usize,
 }
 
-impl Playlist {
-    /// The server must allow `sys/raw`. Overwrites passwords, trusted keys and secrets, so it must be a copy.
-    pub async fn prepare(
-        server: &Server,
-        files: &[PathBuf],
-        reach: Reach,
-        progress: &dyn Progress,
-    ) -> Result<Self> {
-        let mut survey = Survey::take(server).await?;
-        let objects = Objects::find(server, &mut survey).await;
-        let known = audit_replay::hashes(server, &survey, &objects).await;
-        let (mut traffic, all) = audit_replay::read(auditlog::read_timed, files, known, progress).await?;
-        let arrivals = busiest(&all, reach);
-        let mut share = share_of(&traffic, &all, arrivals)?;
-        let numbers = narrow(&mut traffic, arrivals, &mut share);
+/// The server must allow `sys/raw`. Overwrites passwords, trusted keys and secrets, so it must be a copy.
+pub async fn prepare_playlist(
+    server: &Server,
+    files: &[PathBuf],
+    reach: Reach,
+    progress: &dyn Progress,
+) -> Result<Playlist> {
+    let mut survey = Survey::take(server).await?;
+    let objects = Objects::find(server, &mut survey).await;
+    let known = audit_replay::hashes(server, &survey, &objects).await;
+    let (mut traffic, all) = audit_replay::read(auditlog::read_timed, files, known, progress).await?;
+    let arrivals = busiest(&all, reach);
+    let mut share = share_of(&traffic, &all, arrivals)?;
+    let numbers = narrow(&mut traffic, arrivals, &mut share);
 
-        let mut clients = all_clients(&Survey::default());
-        let (logged, assigned) = audit_replay::assign(traffic, &survey, &mut clients);
-        for (fate, times) in assigned.fates {
-            leave_out(&mut share, omission(fate), times);
-        }
-        make_tokens(server, &survey, &mut clients, &|| ()).await;
-        let roles: BTreeSet<&String> = logged.iter().filter_map(Logged::role).collect();
-        survey.roles.retain(|path, _| roles.contains(path));
-        let logins = Logins::prepare(server, &mut survey).await?;
-        let rules = Rules::new(&survey, &survey, &objects);
-        let mut candidates = Vec::new();
-        for logged in &logged {
-            match candidate(logged, &clients, &rules, &logins) {
-                Ok(candidate) => candidates.push(candidate),
-                Err(error) => leave_out(&mut share, error, logged.request.times),
-            }
-        }
-        let (writes, mut reads): (Vec<_>, Vec<_>) =
-            candidates.into_iter().partition(|it| it.request.operation.writes());
-        // Reads come after the writes, which may create what they read.
-        reads.extend(try_all(server, writes, &clients, &mut share, "try the log's writes", progress).await);
-        let kept = try_all(server, reads, &clients, &mut share, "try the log's requests", progress).await;
-        share.clients =
-            kept.iter().map(|it| it.client).filter(|it| *it != ANONYMOUS).collect::<BTreeSet<_>>().len()
-                as u64;
-        // The gap between two rounds is an average one.
-        let period = Duration::from_secs_f64(share.considered_s * (1.0 + 1.0 / arrivals.len() as f64));
-        let tracks = tracks(&kept, &numbers, arrivals, &clients);
-        Ok(Self { tracks, period: period.max(Duration::from_secs(1)), share, _logins: logins })
+    let mut clients = all_clients(&Survey::default());
+    let (logged, assigned) = audit_replay::assign(traffic, &survey, &mut clients);
+    for (fate, times) in assigned.fates {
+        leave_out(&mut share, omission(fate), times);
     }
+    make_tokens(server, &survey, &mut clients, &|| ()).await;
+    let roles: BTreeSet<&String> = logged.iter().filter_map(Logged::role).collect();
+    survey.roles.retain(|path, _| roles.contains(path));
+    let logins = Logins::prepare(server, &mut survey).await?;
+    let rules = Rules::new(&survey, &survey, &objects);
+    let mut candidates = Vec::new();
+    for logged in &logged {
+        match candidate(logged, &clients, &rules, &logins) {
+            Ok(candidate) => candidates.push(candidate),
+            Err(error) => leave_out(&mut share, error, logged.request.times),
+        }
+    }
+    let (writes, mut reads): (Vec<_>, Vec<_>) =
+        candidates.into_iter().partition(|it| it.request.operation.writes());
+    // Reads come after the writes, which may create what they read.
+    reads.extend(try_all(server, writes, &clients, &mut share, "try the log's writes", progress).await);
+    let kept = try_all(server, reads, &clients, &mut share, "try the log's requests", progress).await;
+    share.clients =
+        kept.iter().map(|it| it.client).filter(|it| *it != ANONYMOUS).collect::<BTreeSet<_>>().len() as u64;
+    // The gap between two rounds is an average one.
+    let period = Duration::from_secs_f64(share.considered_s * (1.0 + 1.0 / arrivals.len() as f64));
+    let tracks = tracks(&kept, &numbers, arrivals, &clients);
+    Ok(Playlist { tracks, period: period.max(Duration::from_secs(1)), share, logins: Box::new(logins) })
 }
 
 impl Logged {

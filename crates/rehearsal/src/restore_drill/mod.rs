@@ -26,7 +26,7 @@ pub use judge::judge_restore;
 pub(crate) use judge::verdict_of_checks;
 pub use runbook::{RUNBOOK, runbook};
 
-use crate::copy::{Joining, SingleNode, first_end, prepare_nodes, try_each_share};
+use crate::copy::{SingleNode, prepare_nodes, try_each_share};
 use crate::replay::{Server, disable_audit};
 use crate::sandbox::{RestoreDrill, Sandbox};
 use facts::{Served, VOTERS};
@@ -38,9 +38,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::bootstrap::restore::first_end;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_model::RestoreStep;
 use vaultquake_model::error::{Error, Result};
+use vaultquake_run::snapshot_copy::Joining;
 
 const CLOCK_BEFORE_S: i64 = 3600;
 const SERVES_WITHIN: Duration = Duration::from_secs(5 * 60);

@@ -2,10 +2,11 @@
 //! decides.
 
 use super::facts::NotRestored;
-use crate::copy::{first_end, read_part};
 use std::time::Duration;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::BootstrapError;
+use vaultquake_cluster::bootstrap::restore::first_end;
+use vaultquake_cluster::server_log::read_part;
 use vaultquake_model::error::Result;
 
 const LOOK_EVERY: Duration = Duration::from_secs(1);

@@ -7,7 +7,7 @@
 mod touched_entries;
 mod user_script;
 
-use crate::copy::{CopiedCluster, OPENS_WITHIN, SingleNode, cause_of, first_end, lift_quotas};
+use crate::copy::{CopiedCluster, SingleNode, cause_of, lift_quotas};
 use crate::replay::{Change, Clients, Server, TouchedStore};
 use crate::sandbox::{Installed, Rehearsal, Sandbox};
 use serde_json::Value;
@@ -22,6 +22,7 @@ use user_script::Script;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::node_config::{self, for_comparison};
 use vaultquake_cluster::backend::{Cluster, ClusterError, DataDir, Signal};
+use vaultquake_cluster::bootstrap::restore::{OPENS_WITHIN, first_end};
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::machine::{blocking, copy_below};
 use vaultquake_model::record::RunFolder;

@@ -71,7 +71,7 @@ pub fn touched_entries([before, after]: [StoreDigests; 2], control: [StoreDigest
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::snapshot::testing::snapshot;
+    use vaultquake_cluster::snapshot::testing::snapshot;
 
     #[test]
     fn what_is_added_written_or_removed_is_touched() {

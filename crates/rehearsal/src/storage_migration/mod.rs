@@ -14,7 +14,6 @@ mod served;
 #[cfg(test)]
 mod tests;
 
-use crate::leftovers::SIDES;
 use crate::old_store::OldStore;
 use crate::restore_drill::wording::{check, time};
 use crate::sandbox::{OLD_STORE, Sandbox, StorageMigration};
@@ -24,6 +23,7 @@ use old_storage::OldStorage;
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
+use vaultquake_cluster::sandbox::leftovers::SIDES;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{
     Inventory, MIGRATION_VERSION, MigrationReport, RestoreCheck, RestoreStep, UpgradeSide, Verdict,

@@ -2,10 +2,7 @@
 
 use super::findings::{Setback, blame_exit};
 use super::old_storage::OldStorage;
-use crate::bolt::{Database, malformed};
-use crate::copy::{
-    first_end, keep_audit_short, lift_quotas, make_root_token, prepare_nodes, read_part, unless_ended,
-};
+use crate::copy::{keep_audit_short, lift_quotas, prepare_nodes, unless_ended};
 use crate::old_store::Entries;
 use crate::restore_drill::refusal::unless_refused;
 use crate::sandbox::Sandbox;
@@ -20,10 +17,13 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{Cluster, DataDir, Signal, node_config};
-use vaultquake_cluster::bootstrap::{Progress, unseal};
+use vaultquake_cluster::bolt::{Database, malformed};
+use vaultquake_cluster::bootstrap::restore::first_end;
+use vaultquake_cluster::bootstrap::{Progress, make_root_token, unseal};
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{ChildProcess, poll_until};
 use vaultquake_cluster::server::NO_CALLS_OUT;
+use vaultquake_cluster::server_log::read_part;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Inventory, UpgradeSide};

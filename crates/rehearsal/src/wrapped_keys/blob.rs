@@ -1,9 +1,9 @@
 //! A wrapped value as the servers' library `go-kms-wrapping` stores it: its Protocol Buffers message
 //! `BlobInfo`.
 
-use crate::snapshot::number;
 use std::collections::BTreeMap;
 use vaultquake_cluster::sandbox::open_envelope;
+use vaultquake_cluster::snapshot::number;
 
 const CIPHERTEXT: u64 = 1;
 const IV: u64 = 2;

@@ -11,7 +11,6 @@ mod rewrite;
 #[cfg(test)]
 mod tests;
 
-use crate::snapshot::{STATE, field, number};
 use blob::Blob;
 use flate2::read::GzDecoder;
 use serde::{Deserialize, Serialize};
@@ -20,6 +19,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
 use vaultquake_cluster::sandbox::LocalKms;
+use vaultquake_cluster::snapshot::{STATE, field, number};
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
 

@@ -3,7 +3,6 @@
 
 use super::Rewrapped;
 use super::blob::{bytes_field, varint};
-use crate::snapshot::{META, STATE, SUMS, field, number};
 use flate2::Compression;
 use flate2::read::GzDecoder;
 use flate2::write::GzEncoder;
@@ -13,6 +12,7 @@ use std::fs::File;
 use std::io::{self, BufRead, BufReader, BufWriter, Read, Write};
 use std::path::Path;
 use vaultquake_cluster::machine::Sha256;
+use vaultquake_cluster::snapshot::{META, STATE, SUMS, field, number};
 
 const SEAL_CONFIG: &str = "core/seal-config";
 /// Vault's record of its seals. It writes a new one if there is none.

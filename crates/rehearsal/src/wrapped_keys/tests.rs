@@ -1,11 +1,11 @@
 //! Tests with keys that the servers' own library has wrapped.
 
 use super::*;
-use crate::snapshot::testing::packed;
-use crate::snapshot::{META, look_into};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use blob::{bytes_field, varint};
 use proptest::prelude::*;
+use vaultquake_cluster::snapshot::testing::packed;
+use vaultquake_cluster::snapshot::{META, look_into};
 
 // What Vault 2.0.1 wrote under the seal `azurekeyvault`, for a stand-in on loopback. The cluster existed only
 // for this.

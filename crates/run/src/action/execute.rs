@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::blocking;
+use vaultquake_cluster::snapshot::look_into;
 use vaultquake_model::error::Result;
 use vaultquake_model::{Action, ActionEnded, ActionKind, Event};
-use vaultquake_rehearsal::snapshot::look_into;
 
 /// A snapshot of the largest store that the harness writes takes a few seconds.
 const SNAPSHOT_WITHIN: Duration = Duration::from_secs(60);

@@ -6,9 +6,9 @@ use crate::watchdog::undo;
 use std::fs;
 use std::path::Path;
 use vaultquake_cluster::machine::{FileLock, unmount_left};
+use vaultquake_cluster::sandbox::leftovers::remove_copy;
 use vaultquake_cluster::services;
 use vaultquake_model::record::{RunFolder, RunSource, find_run_folders};
-use vaultquake_rehearsal::leftovers::remove_copy;
 
 /// Does the work of the watchdog, and removes the containers and the servers' data of a run that did not end.
 /// `say` gets each step on a cluster as it is done.

@@ -11,11 +11,10 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{Ability, Credentials, Signal, active_node};
-use vaultquake_cluster::bootstrap::{self, Quiet, unseal};
+use vaultquake_cluster::bootstrap::{self, Quiet, make_root_token, unseal};
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_model::error::Context;
 use vaultquake_model::{Blueprint, Event, NodeId, RecoveryFailure};
-use vaultquake_rehearsal::copy::make_root_token;
 
 const REMOVAL_EVERY: Duration = Duration::from_millis(500);
 const UPLOAD_WITHIN: Duration = Duration::from_secs(60 * 60);

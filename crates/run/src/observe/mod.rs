@@ -55,7 +55,7 @@ pub use read_back::{ReadSource, read_back, read_restored};
 pub use server_logs::look_through_logs;
 pub(crate) use server_logs::search_logs;
 pub use tls_versions::probe_tls;
-pub use vaultquake_rehearsal::inventory::crawl::writable;
+pub use vaultquake_cluster::crawl::writable;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -46,7 +46,7 @@ pub(super) async fn watch(
     let nodes = testbed.cluster.nodes().iter();
     let nodes: Vec<_> = nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect();
     if let Some(remark) =
-        connection_remarks(testbed.cluster.nodes()).first().filter(|_| testbed.hosted.is_none())
+        connection_remarks(testbed.cluster.nodes()).first().filter(|_| testbed.origin.hosts().is_none())
     {
         return Err(RunError::SetUp(format!(
             "alerts are not supported here, because Prometheus connects directly and verifies certificates: \
@@ -65,11 +65,11 @@ pub(super) async fn watch(
     let later = nodes.into_iter().enumerate().skip(watched.nodes.len());
     let mut sources =
         AlertSources { later: Some((view.clone(), later.collect())), ..AlertSources::default() };
-    let prometheus = if testbed.hosted.is_none() && extras.scrape.is_none() {
+    let prometheus = if testbed.origin.hosts().is_none() && extras.scrape.is_none() {
         Prometheus::start_with(program, &private, &watched, &extras).await.map_err(setup_failed)?
     } else {
         let jobs = jobs(scenario)?;
-        let job_file = testbed.hosted.as_ref().and(extras.scrape.as_ref()).map(|file| file.path.clone());
+        let job_file = testbed.origin.hosts().and(extras.scrape.as_ref()).map(|file| file.path.clone());
         let review = Review::new(&mut extras, &jobs, job_file);
         sources.only_leader = jobs.see_only_leader();
         let expected_nodes = if sources.only_leader { 1 } else { watched.nodes.len() };
@@ -113,7 +113,7 @@ fn scraping(
     token: &str,
 ) -> vaultquake_model::error::Result<Scraping> {
     let RuleExtras { scrape, target_labels, .. } = &scenario.deployment.rules;
-    match (&testbed.hosted, scrape) {
+    match (testbed.origin.hosts(), scrape) {
         (Some(hosted), Some(file)) => jobs.place(&file.path, hosted, scenario, view, token),
         (Some(hosted), None) => {
             let mut relays = Vec::new();

@@ -10,7 +10,7 @@ use super::hook_preflight::HookPreflight;
 use super::run_error::setup_failed;
 use crate::watchdog::{self, AttachRecord, CleanupReport, Watchdog, active_node, possible_leftovers, undo};
 use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
@@ -87,12 +87,6 @@ impl Attached {
             })
         });
         Ok(Self { cluster: Arc::new(cluster), file, folder: folder.clone(), made, watchdog })
-    }
-
-    /// The trusted CA, and the client's certificate and key.
-    pub fn trust(&self) -> (Option<PathBuf>, Option<(PathBuf, PathBuf)>) {
-        let AttachFile { ca_cert, client_cert, client_key, .. } = &self.file;
-        (ca_cert.clone().filter(|path| !path.is_dir()), client_cert.clone().zip(client_key.clone()))
     }
 
     pub fn variables(&self) -> Vec<(&'static str, String)> {

@@ -1,12 +1,12 @@
 //! Who runs the nodes of a run.
 
 use super::storage_setup::Nodes;
+use crate::snapshot_copy::SnapshotCopy;
 use futures_util::future::BoxFuture;
 use std::path::PathBuf;
 use std::sync::Arc;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_model::{AttachFile, Server};
-use vaultquake_rehearsal::copy::CopiedCluster;
 
 #[derive(Clone)]
 pub enum BackendChoice {
@@ -20,7 +20,7 @@ pub enum BackendChoice {
     /// a node get `upgrade_to`.
     Attach { file: Box<AttachFile>, exe: PathBuf, upgrade_to: Option<String> },
     /// Child processes, whose store is the copy of another cluster.
-    Copied { binary: PathBuf, upgrade_to: Option<PathBuf>, copied: Arc<CopiedCluster> },
+    Copied { binary: PathBuf, upgrade_to: Option<PathBuf>, copied: Arc<dyn SnapshotCopy> },
     /// Another backend, with `front` between the harness and its nodes.
     Behind { backend: Box<BackendChoice>, front: Front },
 }

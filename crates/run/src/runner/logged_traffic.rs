@@ -6,15 +6,14 @@
 
 use super::RunError;
 use super::run_context::Run;
-use super::run_error::setup_failed;
 use super::sizing::{faults_for, longest, steady_for};
+use crate::snapshot_copy::{AuditLogs, Playlist, Reach};
 use vaultquake_cluster::backend::Node;
 use vaultquake_load::{LoadEngine, LoadPlan, Rhythm};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     Arrivals, Connections, Event, Load, LoadOptions, Rate, RatePlan, Route, RunInfo, TrafficSource, Workload,
 };
-use vaultquake_rehearsal::replay::{Playlist, Reach, Server};
 
 /// As for the loads of a scenario.
 const RATE_MAX: f64 = 50_000.0;
@@ -28,11 +27,15 @@ pub(super) async fn prepare(run: &Run<'_>, leader: &Node, token: &str) -> Result
     let usual = scenario.warm_up.0 + steady_for(scenario) + faults_for(scenario).unwrap_or_default();
     let usual = usual + scenario.recovery.hold.0;
     let reach = Reach { usual: usual.mul_f64(speed), longest: longest(scenario).max(usual).mul_f64(speed) };
-    let server = Server::new(&leader.endpoint, token).map_err(setup_failed)?.waiting_for_quotas();
+    // A run with logs and without a copy has been refused.
+    let Some(copy) = run.testbed.origin.snapshot_copy().cloned() else { return Ok(None) };
+    let leader = leader.endpoint.clone();
+    let token = token.to_owned();
     let runtime = tokio::runtime::Handle::current();
-    // Its future cannot move between threads, and that of a run must.
+
     let preparing = tokio::task::spawn_blocking(move || {
-        runtime.block_on(stop.race(Playlist::prepare(&server, &files, reach, progress.as_ref()))).transpose()
+        let logs = AuditLogs { files: &files, reach };
+        runtime.block_on(stop.race(copy.playlist(logs, &leader, &token, progress.as_ref()))).transpose()
     });
     let prepared = preparing.await.unwrap_or_else(|error| Err(error.into()));
     prepared.map_err(|reason| RunError::SetUp(format!("--audit-log: {reason}")))

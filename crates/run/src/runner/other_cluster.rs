@@ -4,6 +4,7 @@ use super::RunError;
 use super::run_error::setup_failed;
 use crate::fault::OtherCluster;
 use crate::snapshot;
+use crate::snapshot_copy::SnapshotCopy;
 use std::path::Path;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, LinkNeeds, SealStanza, node_config};
@@ -11,11 +12,10 @@ use vaultquake_cluster::bootstrap::{self, Quiet};
 use vaultquake_cluster::launch::NodeSetup;
 use vaultquake_model::record::put_whole;
 use vaultquake_model::{Blueprint, Deployment, Scenario, ServerTuning};
-use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// The user's snapshot, which only a sandbox may restore.
-pub(super) fn of_copy(copied: &CopiedCluster, blueprint: &Blueprint) -> Result<OtherCluster, RunError> {
-    let snapshot = copied.restorable(copied.snapshot()).map_err(setup_failed)?;
+pub(super) fn of_copy(copied: &dyn SnapshotCopy, blueprint: &Blueprint) -> Result<OtherCluster, RunError> {
+    let snapshot = copied.snapshot_file().map_err(setup_failed)?;
     Ok(OtherCluster { snapshot, access: copied.access(), blueprint: blueprint.clone(), running: None })
 }
 

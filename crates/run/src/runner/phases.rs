@@ -1,16 +1,17 @@
 //! The phases of a run, in order.
 
-use super::BackendChoice;
 use super::backend_limits::first_lacking;
 use super::blame_server::aborted_if_a_server_broke_down;
 use super::copy_inspection::{finish_rehearsal, with_kms_of_copy};
+use super::origin::Preparation;
 use super::replicas::Replicas;
 use super::run_context::Run;
 use super::run_error::setup_failed;
 use super::scenario_limits::check_scenario;
 use super::slow_steps::noting_quotas;
 use super::{
-    Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill, upgrade_advice,
+    BackendChoice, Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill,
+    upgrade_advice,
 };
 use crate::client_path::pod_command;
 use crate::observe::RunFiles;
@@ -101,8 +102,9 @@ async fn set_up_and_run(
     check_client_path(scenario, &request.backend)?;
     let account = Account::default();
     account.note(scenario.deployment.twin.iter().flat_map(|twin| twin.differences.clone()));
-    let prepared =
-        Testbed::prepare_with(&request.backend, &request.server, scenario, folder, &run_id, &account).await;
+    let preparation =
+        Preparation { server: &request.server, scenario, folder, run_id: &run_id, account: &account };
+    let prepared = Testbed::prepare_with(&request.backend, preparation).await;
     let mut testbed = prepared.inspect_err(|_| account.write_to(journal))?;
     // A run that measures the start of a cluster must not use a saved store. Nor can one whose seal has a new
     // key each time, or whose store contains the collector's address, which differs in each run.
@@ -161,7 +163,7 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
     check_abilities(scenario, testbed.cluster.as_ref())?;
     fill::check(run)?;
     check_scenario(scenario)?;
-    let mut remarks = testbed.survey(scenario, request.upgraded_to.as_ref()).await?;
+    let mut remarks = testbed.origin.survey(scenario, request.upgraded_to.as_ref()).await?;
     remarks.extend(upgrade_advice::remarks(scenario, &request.first_server(testbed), testbed.is_attached()));
     remarks.iter().for_each(|remark| progress.note(remark));
     super::request_loads::check(scenario, testbed)?;

@@ -8,10 +8,10 @@ use crate::snapshot::SNAPSHOT;
 use std::io::{Seek, SeekFrom};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::{blocking, poll_for};
+use vaultquake_cluster::snapshot::look_into;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Event, SnapshotFirst};
-use vaultquake_rehearsal::snapshot::look_into;
 
 /// The name of the file in the private folder, without its extension.
 const NAME: &str = "before-the-upgrade";

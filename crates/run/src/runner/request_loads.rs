@@ -27,7 +27,7 @@ pub(super) type Presets = BTreeMap<Workload, Preset>;
 pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunError> {
     let backend = testbed.cluster.backend();
     let reviews_tokens = scenario.load.iter().any(|load| load.workload == Workload::KubernetesLogin);
-    let refusal = if scenario.deployment.traffic.is_some() && testbed.copied.is_none() {
+    let refusal = if scenario.deployment.traffic.is_some() && testbed.origin.snapshot_copy().is_none() {
         Some(
             "the requests of an audit log overwrite secrets, so they are sent only to the copy of a snapshot"
                 .into(),

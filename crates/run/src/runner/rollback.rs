@@ -14,11 +14,11 @@ use std::path::PathBuf;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::bootstrap::restore::{first_end, restore, serve_again};
 use vaultquake_cluster::bootstrap::{Quiet, join_within, wait_for_redundancy};
+use vaultquake_cluster::server_log::{read_part, without_credentials};
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::{ProcedureEvent, Rollback, RollbackMethod, RollbackStep, UpgradeSide, bail};
-use vaultquake_rehearsal::copy::{first_end, read_part, restore, serve_again};
-use vaultquake_rehearsal::inventory::logs::without_credentials;
 
 const TAKEOVER_FAILED: &str = "post-unseal setup failed";
 const TAKEOVERS_MAX: usize = 3;
@@ -27,7 +27,7 @@ const TAKEOVERS_MAX: usize = 3;
 pub(super) async fn walk(run: &Run<'_>, before: &BeforeUpgrade) -> Result<()> {
     let cluster = run.testbed.cluster.as_ref();
     let progress = run.progress.as_ref();
-    let _open = run.testbed.copied.as_ref().map(|copied| copied.kms_open());
+    let _open = run.testbed.origin.snapshot_copy().map(|copied| copied.kms_open());
     let walk = Walk { run, before, faults: &before.faults };
     let logs = walk.log_ends();
     // Vault would open the store of OpenBao, and find none of its mounts.
@@ -70,7 +70,9 @@ impl Walk<'_> {
         let operator =
             self.take_steps(&mut rollback).await.explain(|error| without_credentials(&error.to_string()));
         rollback.error = operator.as_ref().err().map(Error::to_string);
-        if let Some(copied) = self.run.testbed.copied.as_ref().filter(|_| by == RollbackMethod::OldProgram) {
+        if let Some(copied) =
+            self.run.testbed.origin.snapshot_copy().filter(|_| by == RollbackMethod::OldProgram)
+        {
             copied.record_way_back(operator).await;
         }
         self.run.journal.write(ProcedureEvent::RolledBack(rollback).into());
@@ -88,7 +90,7 @@ impl Walk<'_> {
             bail!("the leader still has version {version}");
         }
         if let Some(copied) =
-            self.run.testbed.copied.as_ref().filter(|_| rollback.by == RollbackMethod::Snapshot)
+            self.run.testbed.origin.snapshot_copy().filter(|_| rollback.by == RollbackMethod::Snapshot)
         {
             copied.check_restored(&operator).await?;
         }
@@ -154,7 +156,7 @@ impl Walk<'_> {
 
     async fn join_others(&self) -> Result<()> {
         let FaultContext { cluster, access, back_within, .. } = self.faults;
-        if let Some(hosted) = &self.run.testbed.hosted {
+        if let Some(hosted) = self.run.testbed.origin.hosts() {
             return crate::site::join_others(hosted, cluster.as_ref(), access, *back_within).await.map(drop);
         }
         let operator = operator(self.faults).await?;

@@ -21,6 +21,7 @@ use crate::action::ActionContext;
 use crate::client_path::{RunningPath, Setting};
 use crate::fault::{BACK_WITHIN, DamageChecks, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
+use crate::snapshot_copy::Playlist;
 use rand::RngExt;
 use std::sync::Arc;
 use std::time::Duration;
@@ -30,7 +31,6 @@ use vaultquake_cluster::services::Database;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Step, Versions};
-use vaultquake_rehearsal::replay::Playlist;
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);
@@ -59,8 +59,11 @@ impl Run<'_> {
         let scenario = &request.scenario;
         let cluster = &testbed.cluster;
         let canary = format!("vqc{:012x}", rand::rng().random_range(0..1u64 << 48));
-        let keep_keys =
-            if testbed.copied.is_some() { in_memory_key_store() } else { keep_in(folder, &canary) };
+        let keep_keys = if testbed.origin.snapshot_copy().is_some() {
+            in_memory_key_store()
+        } else {
+            keep_in(folder, &canary)
+        };
         keep_keys(&access).map_err(setup_failed)?;
 
         let (view, observers) = self.start_observers(&access, database.clone())?;
@@ -310,8 +313,8 @@ impl Run<'_> {
             },
             about_to_make: &|made| testbed.about_to_make(made),
             ca_file: testbed.cluster.ca_file(),
-            hosted: testbed.hosted.as_deref(),
-            docker: testbed.docker.as_deref(),
+            hosted: testbed.origin.hosts().map(AsRef::as_ref),
+            docker: testbed.origin.containers(),
             account: &testbed.account,
             view,
             access,
@@ -425,7 +428,7 @@ impl Run<'_> {
                 haproxy: path.haproxy(),
                 ends_at_failure: scenario.deployment.rehearsal.is_some(),
                 damage_checks: DamageChecks::expected_by(scenario),
-                other_cluster: self.testbed.other_cluster.clone(),
+                other_cluster: self.testbed.origin.other_cluster().cloned(),
                 settle_within: scenario.recovery.within.0,
                 long_run: long_run.zip(scenario.stretched_to()),
             });

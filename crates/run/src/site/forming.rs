@@ -3,6 +3,7 @@
 
 use super::nodes::{HostedNodes, SiteNode, scheme};
 use crate::log_errors::last_errors;
+use crate::snapshot_copy::Joins;
 use futures_util::future::try_join_all;
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -12,7 +13,6 @@ use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials};
 use vaultquake_cluster::bootstrap::{self, BootstrapError, Formed, Progress, QuickStart, unseal};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{FileDifference, Seal, exit_reason};
-use vaultquake_rehearsal::copy::Joins;
 
 /// A node tries every two seconds.
 const JOINS_WITHIN: Duration = Duration::from_secs(25);

@@ -10,8 +10,8 @@ use std::collections::HashMap;
 use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
+use vaultquake_cluster::bolt::{Cursor, Database, Entry, fnv1a, malformed};
 use vaultquake_model::{EntryDifference, NodeId, Replica, ReplicaComparison, ReplicaState, StoredValue};
-use vaultquake_rehearsal::bolt::{Cursor, Database, Entry, fnv1a, malformed};
 
 /// A node that is more log entries behind is not compared. This bounds the memory for recent keys.
 const LAG_MAX: u64 = 50_000;

@@ -3,8 +3,8 @@
 use super::encoding;
 use std::io;
 use std::path::Path;
+use vaultquake_cluster::bolt::{Cursor, Database, malformed};
 use vaultquake_cluster::machine::Sha256;
-use vaultquake_rehearsal::bolt::{Cursor, Database, malformed};
 
 /// Below the node's data folder.
 pub const DATA_FILE: &str = "vault.db";

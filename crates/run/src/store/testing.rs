@@ -4,7 +4,7 @@ use super::files::{DATA_FILE, LOG_FILE};
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt;
 use std::path::Path;
-use vaultquake_rehearsal::bolt::{BRANCH, HEADER, LEAF, MAGIC_AND_VERSION, fnv1a};
+use vaultquake_cluster::bolt::{BRANCH, HEADER, LEAF, MAGIC_AND_VERSION, fnv1a};
 
 pub type Pair = (Vec<u8>, Vec<u8>);
 

@@ -14,7 +14,7 @@ mod supervisor;
 pub use detach::{detach, own};
 pub use down::{Down, down};
 pub use folder::{UpFolder, state_root};
-pub use request::UpRequest;
+pub use request::{UpRequest, steady_scenario, without_load};
 pub use supervisor::run;
 
 use serde::{Deserialize, Serialize};

@@ -11,7 +11,6 @@ mod trial;
 use super::moving_copy::MovingCopy;
 use super::subject::Found;
 use super::time::HOUR;
-use crate::copy::first_end;
 use crate::replay::Server;
 use crate::replay::compared_server::for_each;
 use crate::replay::progress::Counter;
@@ -22,6 +21,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use trial::{Outcome, Trial};
 use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_cluster::bootstrap::restore::first_end;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::{EndingProof, bail, utc_date};
 

@@ -1,26 +1,14 @@
 //! Joins the empty nodes of a copy to the one that has the data.
 
 use super::{CopiedCluster, first_node};
-use crate::copy::restore::OPENS_WITHIN;
 use serde_json::json;
 use std::path::Path;
-use std::pin::Pin;
 use std::time::Instant;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::bootstrap::restore::OPENS_WITHIN;
 use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress, join_within, wait_for_redundancy};
-use vaultquake_model::NodeId;
-
-/// Each node, when it requested to join, and when it was a voter.
-pub type Joins = Vec<(NodeId, Instant, Instant)>;
-
-pub enum Joining<'j> {
-    /// As with `operator raft join`.
-    ByApi { ca_file: Option<&'j Path> },
-    /// The nodes run the user's files, and the first has got a restored store. The future is polled once that
-    /// node leads.
-    ByOwnFiles(Pin<Box<dyn Future<Output = Result<Joins, BootstrapError>> + Send + 'j>>),
-}
+use vaultquake_run::snapshot_copy::{Joining, Joins};
 
 impl CopiedCluster {
     /// `operator` talks to the restored node.

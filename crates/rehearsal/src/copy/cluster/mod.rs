@@ -4,7 +4,6 @@ mod joining;
 mod more_keys;
 mod single_node;
 
-pub use joining::{Joining, Joins};
 pub(crate) use more_keys::MoreKeys;
 pub use single_node::SingleNode;
 pub(crate) use single_node::prepare_nodes;
@@ -13,7 +12,6 @@ use super::background_reader::{ReadSoFar, Reading};
 use super::baseline_restart::restart_all;
 use super::logs_by_stage::StagedLogs;
 use super::peak_memory::MemoryWatch;
-use super::restore::OPENS_WITHIN;
 use super::seal;
 use super::secret_scan::find_leak;
 use super::truncate_audit::keep_audit_short;
@@ -28,6 +26,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::process::{ProcessCluster, StartGuard};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, active_node};
+use vaultquake_cluster::bootstrap::restore::{OPENS_WITHIN, first_end};
 use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress, find_ours, remove};
 use vaultquake_cluster::sandbox::{CopySeal, KmsOpen, sealed_off};
 use vaultquake_model::error::{Context, Result};
@@ -36,6 +35,7 @@ use vaultquake_model::{
     Aborted, Cause, CopyFacts, CopyServer, CopyStage, Inventory, IsolationProof, KmsOpening, LogGroup,
     LogLevel, NodeId, RollbackResult, ServerTuning, SnapshotFacts, StageLogs,
 };
+use vaultquake_run::snapshot_copy::Joining;
 
 /// Enough for a busy machine, because the cluster had time to recover before. A rehearsal that was broken off
 /// may never have a leader again.
@@ -44,8 +44,6 @@ const LEADER_WITHIN: Duration = Duration::from_secs(60);
 const INVENTORY_WITHIN: Duration = Duration::from_secs(2 * 60 * 60);
 /// Revoking the tokens of the load can outlast a request, and a mount that is half removed looks broken.
 const REMOVALS_MAX: usize = 10;
-/// How often the nodes are looked at while the copy is brought up.
-const LOOK_EVERY: Duration = Duration::from_millis(500);
 
 pub struct CopyPlan {
     pub snapshot: PathBuf,
@@ -459,19 +457,6 @@ pub(crate) async fn unless_ended<T, E: From<ClusterError>>(
         biased;
         done = work => done,
         ended = first_end(cluster) => Err(ended.into()),
-    }
-}
-
-/// Resolves when a node ends by itself.
-pub async fn first_end(cluster: &dyn Cluster) -> ClusterError {
-    loop {
-        tokio::time::sleep(LOOK_EVERY).await;
-        for node in cluster.nodes() {
-            if let Some(end) = cluster.ended_by_itself(&node.id).await {
-                let logged = cluster.files(&node.id).last_words();
-                return ClusterError::Ended { node: node.id.clone(), how: end.how, said: logged };
-            }
-        }
     }
 }
 

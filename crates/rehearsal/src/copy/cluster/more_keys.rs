@@ -2,11 +2,11 @@
 
 use super::CopiedCluster;
 use crate::copy::namespaces::{NamespaceKeys, unseal_namespaces};
-use crate::leftovers::REWRAPPED;
 use crate::wrapped_keys::Rewrapped;
 use std::path::{Path, PathBuf};
 use vaultquake_client::Client;
 use vaultquake_cluster::bootstrap::BootstrapError;
+use vaultquake_cluster::sandbox::leftovers::REWRAPPED;
 
 pub(crate) struct MoreKeys {
     pub rewrapped: Option<Rewrapped>,

@@ -1,11 +1,8 @@
 //! The copy as a cluster of one node: the restore, starts on copies of its store, and the rollback.
 
 use super::{CopiedCluster, cause_of, first_node, take, unless_ended};
-use crate::copy::baseline_restart::serve_again;
-use crate::copy::generate_root::make_root_token;
 use crate::copy::key_shares::open_with_others;
 use crate::copy::lift_quotas::lift_quotas;
-use crate::copy::restore::restore;
 use crate::copy::truncate_audit::keep_audit_short;
 use crate::inventory::collect::{self, Options};
 use serde_json::Value;
@@ -20,7 +17,8 @@ use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{
     Cluster, ClusterError, DataDir, LinkNeeds, Node, Signal, active_node, node_config,
 };
-use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
+use vaultquake_cluster::bootstrap::restore::{restore, serve_again};
+use vaultquake_cluster::bootstrap::{BootstrapError, Progress, make_root_token};
 use vaultquake_cluster::launch::NodeSetup;
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{blocking, copy_below};

@@ -1,12 +1,12 @@
 //! Reads one namespace of a cluster, until a deadline.
 
 use super::Options;
-use crate::inventory::crawl::escaped;
 use crate::json::texts;
 use reqwest::Method;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, Response};
+use vaultquake_cluster::crawl::escaped;
 use vaultquake_model::error::Result;
 use vaultquake_model::{Resource, ResourceKind, ThingState, bail};
 

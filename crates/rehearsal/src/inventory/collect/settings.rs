@@ -4,10 +4,10 @@
 use super::allowlist::kept;
 use super::denylist::{below, names_max, skip_reason};
 use super::namespace_reader::{NamespaceReader, refused, resource};
-use crate::inventory::crawl::{Scope, walk_within, without};
 use futures_util::StreamExt;
 use serde_json::Value;
 use std::collections::BTreeMap;
+use vaultquake_cluster::crawl::{Scope, walk_within, without};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Inventory, NO_VALUE, NotAsked, Resource, ResourceKind, SettingsAnswer, ThingState};
 

@@ -3,10 +3,9 @@
 mod known_messages;
 mod parse_line;
 
-pub use parse_line::without_credentials;
-
 use parse_line::{Line, general, general_logger, parsed};
 use std::collections::BTreeMap;
+use vaultquake_cluster::server_log::without_credentials;
 use vaultquake_model::{CopyStage, EgressAttempt, LogGroup, LogLevel};
 
 const EXAMPLE_CHARS_MAX: usize = 500;

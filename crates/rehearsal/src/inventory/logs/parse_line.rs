@@ -88,36 +88,6 @@ pub fn general_logger(logger: &str) -> String {
     parts.collect::<Vec<_>>().join(".")
 }
 
-/// Names of fields whose values may be secret.
-const SECRET: [&str; 6] = ["password", "passwd", "secret_id", "token", "pwd", "secret"];
-
-/// Removes credentials, which some servers log as a part of an address or an error.
-pub fn without_credentials(text: &str) -> String {
-    text.split(' ').map(|word| without_user(&without_value(word))).collect::<Vec<_>>().join(" ")
-}
-
-/// `password=…` for `password=hunter2`, also inside a longer word.
-fn without_value(word: &str) -> String {
-    let lower = word.to_ascii_lowercase();
-    let found = SECRET.iter().filter_map(|name| {
-        let at = lower.find(&format!("{name}=")).or_else(|| lower.find(&format!("{name}:")))?;
-        Some(at + name.len() + 1)
-    });
-    match found.min() {
-        Some(end) if end < word.len() => format!("{}…", &word[..end]),
-        _ => word.to_owned(),
-    }
-}
-
-/// `postgresql://…@db` for `postgresql://admin:hunter2@db`.
-fn without_user(word: &str) -> String {
-    let Some((scheme, rest)) = word.split_once("://") else { return word.to_owned() };
-    match rest.rsplit_once('@') {
-        Some((_, host)) => format!("{scheme}://…@{host}"),
-        None => word.to_owned(),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -149,15 +119,5 @@ mod tests {
             general_logger("secrets.database.database_5d2a1b3c.postgresql"),
             "secrets.database.postgresql"
         );
-    }
-
-    #[test]
-    fn credentials_are_removed() {
-        let text =
-            "dial postgresql://admin:hunter2@db:5432/x?password=hunter2 \"password=hunter2\" token:hunter2";
-        let clean = without_credentials(text);
-        assert!(!clean.contains("hunter2"), "{clean}");
-        assert!(clean.contains("postgresql://"), "{clean}");
-        assert_eq!(without_credentials("path=secret/ a token expired"), "path=secret/ a token expired");
     }
 }

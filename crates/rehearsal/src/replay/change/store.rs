@@ -5,12 +5,12 @@ use crate::replay::audit_replay::hex_hmac;
 use crate::replay::compared_server::{Server, for_each};
 use crate::replay::read_access_config::{Mount, Survey, namespace_path};
 use crate::replay::request::{Operation, Request, text};
-use crate::snapshot::number;
 use crate::verdict::store_paths::SETTINGS;
 use base64::prelude::{BASE64_STANDARD, Engine};
 use ring::hmac;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_cluster::snapshot::number;
 use vaultquake_model::error::Result;
 
 /// The difference between snapshots from before and after a change.

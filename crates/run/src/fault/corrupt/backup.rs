@@ -11,9 +11,9 @@ use std::io::{self, Read, Seek};
 use std::time::Duration;
 use vaultquake_client::ClientError;
 use vaultquake_cluster::machine::blocking;
+use vaultquake_cluster::snapshot::look_into;
 use vaultquake_model::error::Result;
 use vaultquake_model::{DamageEvent, DamageProbe, NodeId, Symptom, bail};
-use vaultquake_rehearsal::snapshot::look_into;
 
 /// Enough for many GB.
 const WITHIN: Duration = Duration::from_secs(30 * 60);

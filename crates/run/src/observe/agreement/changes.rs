@@ -4,9 +4,9 @@ use super::{NodeResponse, fields, read_from_all};
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::crawl::walk;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{ConfigurationChange, Event};
-use vaultquake_rehearsal::inventory::crawl::walk;
 
 /// Parts of the paths of things that the load creates. They come and go without a change of the
 /// configuration.

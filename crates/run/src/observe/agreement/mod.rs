@@ -3,7 +3,7 @@
 //!
 //! * What can be read is found in the server's own description of its API (OpenAPI) and in its lists. There
 //!   is no list of known problems.
-//! * `vaultquake_rehearsal::inventory::crawl` decides what may differ, and what is skipped because the
+//! * `vaultquake_cluster::crawl` decides what may differ, and what is skipped because the
 //!   request would change something.
 //! * Responses are compared here. Only the names of fields and digests are written down.
 //! * An upgrade uses the same walk to compare the configuration before the load with the one at the end,
@@ -21,11 +21,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::crawl::{Walked, walk, without};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{
     ComparisonDetails, Event, LateAgreement, NodeAnswer, NodeDifference, NodeId, ShortList, Unread,
 };
-use vaultquake_rehearsal::inventory::crawl::{Walked, walk, without};
 
 /// The number of concurrent requests to one node.
 const AT_ONCE: usize = 8;

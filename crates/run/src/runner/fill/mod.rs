@@ -35,7 +35,7 @@ const SPARE_LIFE: Duration = Duration::from_secs(30 * 60);
 pub(super) fn saved_store(request: &RunRequest, testbed: &Testbed) -> Option<SavedState> {
     let scenario = &request.scenario;
     let fill = scenario.deployment.fill.as_ref()?;
-    if testbed.hosted.is_some()
+    if testbed.origin.hosts().is_some()
         || scenario.blueprint.seal.kind.opens_itself()
         || scenario.expects(ObjectiveId::ClusterInit.name())
     {

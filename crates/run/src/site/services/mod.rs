@@ -22,6 +22,7 @@ pub(super) use stand_in_seal::is_kms_plugin;
 use super::certificates::replace_inline;
 use super::config::NodeConfig;
 use super::surroundings::Site;
+use crate::snapshot_copy::SnapshotCopy;
 use consumer::{Consumer, Shared};
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::{Path, PathBuf};
@@ -31,13 +32,12 @@ use vaultquake_cluster::hosts::Host;
 use vaultquake_cluster::services::{SealKms, StorageAccess};
 use vaultquake_model::Server;
 use vaultquake_model::error::Result;
-use vaultquake_rehearsal::copy::CopiedCluster;
 
 /// What the run has started on this machine.
 pub struct Services {
     pub collector: Option<SocketAddr>,
     /// Present when the nodes get the data of a snapshot.
-    pub copied: Option<Arc<CopiedCluster>>,
+    pub copied: Option<Arc<dyn SnapshotCopy>>,
     /// It is started late if only a later node or the next files need it.
     kms: OnceCell<Arc<SealKms>>,
     storage: Option<StorageAccess>,

@@ -1,0 +1,118 @@
+//! The result of `check` as text, JSON and SARIF.
+
+use crate::sarif;
+use serde_json::{Value, json};
+use vaultquake_configcheck::{Checked, Finding, Release, Severity, Trial, Unverified};
+use vaultquake_driver::accept_file::AcceptedFinding;
+use vaultquake_driver::options::CheckOptions;
+use vaultquake_input::ConfigText;
+use vaultquake_model::counted;
+
+pub struct Report<'o> {
+    pub options: &'o CheckOptions,
+    pub release: Release,
+    pub checked: Checked,
+    pub trial: Trial,
+    pub stale: Vec<AcceptedFinding>,
+}
+
+impl Report<'_> {
+    pub fn problems(&self) -> usize {
+        self.checked.findings.iter().filter(|it| it.is_problem()).count()
+    }
+
+    pub fn in_words(&self) -> String {
+        let findings = self.checked.findings.iter().map(Finding::to_string);
+        let remarks = self.remarks().into_iter().map(|(_, remark)| remark + "\n");
+        findings.chain(remarks).chain([self.headline()]).collect()
+    }
+
+    fn remarks(&self) -> Vec<(Severity, String)> {
+        let unknown = self.checked.unknown.iter().map(|it| format!("unknown: {it}"));
+        let notes =
+            unknown.chain(self.unverified_in_words()).chain([format!("server: {}", self.trial_in_words())]);
+        let stale = self.stale.iter().map(|entry| (Severity::Warning, entry.stale_remark()));
+        notes.map(|note| (Severity::Note, note)).chain(stale).collect()
+    }
+
+    /// One line for each reason.
+    fn unverified_in_words(&self) -> Vec<String> {
+        let value = |it: &Unverified| format!("{} ({}:{})", it.name, it.file.display(), it.line);
+        let line = |values: &[Unverified]| {
+            let names: Vec<_> = values.iter().map(value).collect();
+            format!("not verified: {}: {}", names.join(", "), values[0].doubt.reason())
+        };
+        self.checked.unverified.chunk_by(|a, b| a.doubt == b.doubt).map(line).collect()
+    }
+
+    fn trial_in_words(&self) -> String {
+        match &self.trial {
+            Trial::Accepted => {
+                "started in a sandbox, was initialised and unsealed, and became active".to_owned()
+            }
+            Trial::Refused => "refused the configuration in a sandbox".to_owned(),
+            Trial::Skipped => "not started, because the text already shows an error".to_owned(),
+            Trial::NoServer if self.options.text_only => "not started, because of --text-only".to_owned(),
+            Trial::NoServer => format!(
+                "not started, because {} is not on this machine; name its program with `--server \
+                 PRODUCT=PATH`, or run `vaultquake server install {}`",
+                self.release,
+                self.release.spec()
+            ),
+            Trial::Undecided(reason) => format!("no result: {reason}"),
+        }
+    }
+
+    fn headline(&self) -> String {
+        let release = self.release;
+        let values = self.checked.values;
+        let unverified = (values.undecided > 0).then(|| {
+            let verb = if values.undecided == 1 { "is" } else { "are" };
+            format!("{} of {} {verb} not verified", values.undecided, counted(values.total(), "value"))
+        });
+        let has_allowed =
+            self.checked.findings.iter().any(|it| it.severity != Severity::Note && it.accepted.is_some());
+        let (found, link) = match (self.problems(), &self.trial) {
+            (0, _) if has_allowed => ("Only allowed problems".to_owned(), "and"),
+            (0, Trial::Undecided(_)) => {
+                ("No result from the server, and no error in the text".to_owned(), "and")
+            }
+            (0, _) if unverified.is_some() => ("No error or warning".to_owned(), "but"),
+            (0, _) => ("No problem found".to_owned(), ""),
+            (count, _) => (counted(count as u64, "problem"), "and"),
+        };
+        let unverified = unverified.map(|clause| format!(", {link} {clause}")).unwrap_or_default();
+        let guessed = match self.options.server {
+            Some(_) => "",
+            None => " That server is a guess: name yours, as in `--server vault@1.21.4`.",
+        };
+        format!("{found} for {release}{unverified}.{guessed}")
+    }
+
+    pub fn as_sarif(&self) -> Value {
+        sarif::log(&self.checked.findings, &self.remarks())
+    }
+
+    pub fn as_json(&self, texts: &[ConfigText]) -> Value {
+        let unverified = |Unverified { file, line, name, doubt }: &Unverified| json!({ "file": file.to_string_lossy(), "line": line, "option": name.trim_matches('`'), "why": doubt.reason() });
+        let result = match self.trial {
+            Trial::Accepted => "accepted",
+            Trial::Refused => "refused",
+            Trial::NoServer | Trial::Skipped => "not-started",
+            Trial::Undecided(_) => "undecided",
+        };
+        json!({
+            "headline": self.headline(),
+            "server": self.release.spec(),
+            "server_guessed": self.options.server.is_none(),
+            "files": texts.iter().map(|file| file.path.to_string_lossy()).collect::<Vec<_>>(),
+            "problems": self.problems(),
+            "findings": self.checked.findings.iter().map(Finding::as_json).collect::<Vec<_>>(),
+            "unknown": self.checked.unknown,
+            "stale": self.stale.iter().map(AcceptedFinding::as_json).collect::<Vec<_>>(),
+            "values": self.checked.values,
+            "unverified": self.checked.unverified.iter().map(unverified).collect::<Vec<_>>(),
+            "start": { "result": result, "what": self.trial_in_words() },
+        })
+    }
+}

@@ -1,0 +1,53 @@
+//! The commands of the core, with one file for each that has more to do than to call the driver.
+
+mod clean;
+mod doctor;
+mod recheck;
+mod run;
+pub mod scenarios;
+
+use crate::args::Command;
+use std::process::ExitCode;
+use vaultquake_cluster::{machine, netns};
+use vaultquake_driver::error::CommandError;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::{remote_runner, runner_container, shrink, tools, unfinished_run, write_reports};
+use vaultquake_run::watchdog;
+
+/// Does what the commands that start servers need first.
+pub(crate) fn prepare_machine(command: &Command) {
+    if let Command::Assess(_)
+    | Command::Run(_)
+    | Command::Shrink(_)
+    | Command::Conform(_)
+    | Command::Rehearse(_)
+    | Command::Up(_) = command
+    {
+        machine::open_files::raise_limit();
+        // The locks are in /tmp, which an empty container lacks.
+        let _ = std::fs::create_dir("/tmp");
+    }
+}
+
+/// Carries out a command of the core, and refuses all others.
+pub fn dispatch(command: Command) -> Exit {
+    match command {
+        Command::Run(args) => run::run(*args),
+        Command::Shrink(args) => shrink::shrink(&args).unwrap_or_else(CommandError::report),
+        Command::Scenarios(args) => scenarios::scenarios(&args),
+        Command::Recheck { run } => recheck::print_verdict(&run, write_reports::recheck),
+        Command::Report { run } => recheck::print_verdict(&run, unfinished_run::report),
+        Command::Clean { stores: true, .. } => clean::clean_stores(),
+        Command::Clean { folder, cluster, .. } => clean::clean(&folder, cluster.as_deref()),
+        Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
+        Command::Sandbox { container: true, .. } => runner_container::serve(),
+        Command::RemoteRunner { cluster } => remote_runner::remote_runner(&cluster),
+        Command::Watchdog { run } => exit_of(watchdog::main(&run)),
+        Command::LinkAgent => exit_of(netns::main()),
+        _ => tools::not_in_the_core("this command").report(),
+    }
+}
+
+fn exit_of(code: ExitCode) -> Exit {
+    if code == ExitCode::SUCCESS { Exit::Pass } else { Exit::Trouble }
+}

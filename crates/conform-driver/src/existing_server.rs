@@ -1,0 +1,62 @@
+//! `conform --addr`: connects to a server that is already running.
+
+use vaultquake_client::{Client, Endpoint, explain_unreachable};
+use vaultquake_cluster::backend::attach::product_of;
+use vaultquake_conformance::SubjectChoice;
+use vaultquake_driver::attach::connection::{Connection, Options, variable_of_this_process};
+use vaultquake_driver::error::{CommandError, usage};
+use vaultquake_driver::options::ConformOptions;
+use vaultquake_input::shown;
+use vaultquake_model::Server;
+
+/// An existing server reports its own version.
+pub async fn connect(
+    options: &ConformOptions,
+    addr: &str,
+    token_file: &std::path::Path,
+    progress: &mut dyn FnMut(&str),
+) -> Result<(SubjectChoice, Server), CommandError> {
+    let given = Options::given(&options.addr, &options.ca_cert, &options.token_file);
+    // The cases run in the root namespace.
+    let variable = |name: &str| variable_of_this_process(name).filter(|_| !name.ends_with("_NAMESPACE"));
+    let connection = Connection::resolve(&given, &variable, progress)?;
+    let endpoint = connection.endpoint.clone();
+    let token = connection.token.clone().unwrap_or_default();
+    if let Some(reason) = explain_unreachable(&endpoint, "the server", &connection.tls.ca_name).await {
+        return Err(CommandError::setup(reason));
+    }
+    let asked = Client::new(&endpoint).map_err(CommandError::setup)?;
+    asked.with_token(&token).get("auth/token/lookup-self").await.map_err(|error| {
+        CommandError::setup(format!("the token in {} is not accepted: {error}", shown(token_file)))
+    })?;
+    let health = asked.call(reqwest::Method::GET, "sys/health", None).await.map_err(CommandError::setup)?;
+    let endpoint = if health.body["standby"] == true {
+        active_behind(&asked, addr, &connection, progress).await?
+    } else {
+        endpoint
+    };
+    let product = options.product.as_deref().unwrap_or(product_of(&health.body));
+    let reported = health.body["version"].as_str().unwrap_or("unknown");
+    let (product, version) = product.split_once('@').unwrap_or((product, reported));
+    let server = Server { product: product.to_owned(), version: version.to_owned() };
+    let destructive = options.allow_disturbing;
+    Ok((SubjectChoice::Address { endpoint, token, destructive }, server))
+}
+
+/// A standby may respond to reads with older data than was just written, so requests go to the active node.
+async fn active_behind(
+    standby: &Client,
+    addr: &str,
+    connection: &Connection,
+    progress: &mut dyn FnMut(&str),
+) -> Result<Endpoint, CommandError> {
+    let leader = standby.get("sys/leader").await.map_err(CommandError::setup)?;
+    let active = leader.body["leader_address"].as_str().unwrap_or_default();
+    if active.is_empty() {
+        return Err(CommandError::setup(format!("--addr {addr} is a follower and reports no leader")));
+    }
+    progress(&format!("{addr} is a follower; requests go to the leader {active}"));
+    connection
+        .endpoint_at(active)
+        .map_err(|error| usage(format!("--addr {addr} is a follower, and the leader {active}: {error}")))
+}

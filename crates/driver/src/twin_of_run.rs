@@ -1,0 +1,161 @@
+//! The twin that the options of `run` describe, for scenarios and for suites.
+
+use crate::cluster_description::{self, ClusterDescription};
+use crate::error::{CommandError, usage};
+use crate::exit::Exit;
+use crate::frontend::{outln, print_json, wants_colour};
+use crate::interrupts::Interrupts;
+use crate::load_scenarios::LoadedScenario;
+use crate::options::{Backend, RunOptions};
+use crate::progress_output::Console;
+use crate::shell::shell_quote;
+use crate::snapshot_sandbox::SnapshotSandbox;
+use crate::tools;
+use serde_json::json;
+use std::sync::Arc;
+use vaultquake_report as report;
+
+pub struct TwinOfRun {
+    /// The options, with the server and the files that the twin's sources name.
+    pub options: RunOptions,
+    pub twin: Arc<dyn ClusterDescription>,
+    /// `None` also for a plan, which opens nothing.
+    pub snapshot: Option<Box<dyn SnapshotSandbox>>,
+}
+
+impl TwinOfRun {
+    pub(crate) fn read(
+        options: &RunOptions,
+        terminal: &Arc<Console>,
+        interrupts: &Arc<Interrupts>,
+    ) -> Result<Self, CommandError> {
+        let has_sources =
+            options.like.is_given() || !options.config.is_empty() || options.copy.snapshot.is_some();
+        if has_sources {
+            let tools = tools::installed()
+                .ok_or_else(|| tools::not_in_the_core("--like, --config and --snapshot"))?;
+            return tools.read_twin(options, terminal, interrupts);
+        }
+        check_data_options(options)?;
+        Ok(Self { options: options.clone(), twin: cluster_description::of_blueprints(), snapshot: None })
+    }
+}
+
+/// Refuses options that contradict each other, as far as no file has to be read for it.
+pub fn check_options(options: &RunOptions) -> Result<(), CommandError> {
+    let is_existing = matches!(options.backend, Backend::Attach | Backend::Kubernetes);
+    if options.like.is_given() && is_existing {
+        return Err(usage(
+            "--like starts new nodes, and this backend tests an existing cluster: remove --like or --backend",
+        ));
+    }
+    if options.like.is_given() { Ok(()) } else { check_data_options(options) }
+}
+
+/// Refuses what does not work with a snapshot, or without one.
+pub fn check_data_options(options: &RunOptions) -> Result<(), CommandError> {
+    options.copy.check().map_err(usage)?;
+    check_audit_logs(options)?;
+    if options.copy.snapshot.is_none() {
+        return Ok(());
+    }
+    if options.length.is_some() {
+        return Err(usage(
+            "--for does not work with --snapshot: the files in its sandbox are not rotated; use `vaultquake \
+             blueprint from-snapshot`",
+        ));
+    }
+    let rules = [
+        (options.backend != Backend::Process, "the sandbox runs its nodes as processes", "--backend"),
+        (options.cluster.is_some(), "a copy never touches a running cluster", "--cluster"),
+        (options.reuse, "nothing of a copy is kept for later runs", "--reuse"),
+        (options.jobs > Some(1), "a sandbox cannot tell how other runs disturb it", "--jobs"),
+    ];
+    match rules.into_iter().find(|(holds, ..)| *holds) {
+        Some((_, reason, option)) => Err(usage(format!("--snapshot: {reason}; remove {option}"))),
+        None => Ok(()),
+    }
+}
+
+/// Refuses logs without a copy. Their clients and paths exist only there and in the cluster that wrote them.
+fn check_audit_logs(options: &RunOptions) -> Result<(), CommandError> {
+    let Some(log) = options.traffic.first() else {
+        return if options.speed.is_some() { Err(usage("--speed needs --audit-log")) } else { Ok(()) };
+    };
+    let mix = format!(
+        "`vaultquake traffic {}` prints its mix as a scenario that needs no snapshot",
+        shell_quote(&log.to_string_lossy())
+    );
+    let reason = match (options.backend, &options.copy.snapshot) {
+        (Backend::Attach | Backend::Kubernetes, _) => {
+            "the requests of a log overwrite secrets, so they never go to a running cluster. Remove \
+             --backend, and give --snapshot FILE --keys FILE"
+        }
+        (_, None) => {
+            "a fresh cluster has none of the log's clients and paths. Add --snapshot FILE --keys FILE of the \
+             cluster that wrote it"
+        }
+        (_, Some(_)) => return Ok(()),
+    };
+    Err(usage(format!("--audit-log: {reason}; or {mix}")))
+}
+
+/// For `--plan`. Each scenario comes with whether its nodes are processes. Those with the same twin are
+/// listed together.
+pub(crate) fn show_plan<'s>(scenarios: impl Iterator<Item = (&'s LoadedScenario, bool)>) -> Exit {
+    let mut groups = Vec::<(_, Vec<&str>)>::new();
+    for (LoadedScenario { scenario, twin, .. }, has_processes) in scenarios {
+        let mut placed = scenario.clone();
+        twin.place(&mut placed, has_processes, &twin.named_server());
+        let own = placed.deployment.provenance.unwrap_or_default();
+        match groups.iter_mut().find(|(other, _)| *other == own) {
+            Some((_, names)) if names.last() == Some(&&*scenario.name) => {}
+            Some((_, names)) => names.push(&scenario.name),
+            None => groups.push((own, vec![&scenario.name])),
+        }
+    }
+    for (twin, names) in &groups {
+        outln!("Would run: {}\n{}", names.join(", "), report::twin_terminal(twin, wants_colour()));
+    }
+    print_json(
+        &groups.iter().map(|(twin, names)| json!({ "scenarios": names, "twin": twin })).collect::<Vec<_>>(),
+    );
+    if groups.is_empty() { Exit::Inconclusive } else { Exit::Pass }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::options::CopyOptions;
+    use std::path::PathBuf;
+
+    #[test]
+    fn options_are_refused_only_beside_a_snapshot() {
+        let docker = RunOptions { backend: Backend::Docker, ..RunOptions::default() };
+        assert!(check_options(&docker).is_ok());
+        let copy = CopyOptions {
+            snapshot: Some("a.snap".into()),
+            keys: Some("keys".into()),
+            ..CopyOptions::default()
+        };
+        let reason = check_options(&RunOptions { copy, ..docker }).unwrap_err().why;
+        assert!(reason.ends_with("remove --backend"), "{reason}");
+    }
+
+    #[test]
+    fn a_log_is_sent_only_to_a_copy() {
+        let refusal = |backend, snapshot: Option<&str>| {
+            let snapshot = snapshot.map(PathBuf::from);
+            let traffic = vec!["my audit.log".into()];
+            let copy = CopyOptions { snapshot, ..CopyOptions::default() };
+            check_audit_logs(&RunOptions { backend, copy, traffic, ..RunOptions::default() })
+                .err()
+                .map(|error| error.why)
+        };
+        assert_eq!(refusal(Backend::Process, Some("a.snap")), None);
+        assert!(refusal(Backend::Process, None).unwrap().contains("vaultquake traffic 'my audit.log'"));
+        for backend in [Backend::Attach, Backend::Kubernetes] {
+            assert!(refusal(backend, Some("a.snap")).unwrap().contains("never go to a running cluster"));
+        }
+    }
+}

@@ -1,0 +1,284 @@
+//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin. It
+//! sends only GET.
+
+use super::obstacles::{Obstacle, is_other_version, obstacle, obstacles};
+use serde_json::{Value, json};
+use std::collections::BTreeSet;
+use std::path::Path;
+use vaultquake_client::Client;
+use vaultquake_collect::{Target, collect};
+use vaultquake_configcheck::Address;
+use vaultquake_driver::attach::Connection;
+use vaultquake_driver::error::{CommandError, usage};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{outln, print_json, wants_colour};
+use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::runtime::runtime;
+use vaultquake_driver::write_reports::REHEARSAL_JSON;
+use vaultquake_intake::running::Record;
+use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::error::{Context, Result};
+use vaultquake_model::record::RunFolder;
+use vaultquake_model::{
+    Acceptance, PlannedCluster, PlannedNode, RehearsalReport, ResourceKind, Seen, UpgradeMethod, UpgradePlan,
+    UpgradeReport, bail,
+};
+use vaultquake_rehearsal::plan::write_instructions;
+use vaultquake_report as report;
+use vaultquake_report::document::{self, ParagraphKind::Normal, banner, group, list};
+
+const AGAIN: &str = "Rehearse again with a new record and a new snapshot.";
+const PAGE: &str = "today";
+
+struct Today {
+    record: Record,
+    cluster_id: Value,
+    /// The response of `sys/leader`.
+    leader: Value,
+    /// The tables of secrets engines and of auth methods; `Null` if the token may not read it.
+    mount_tables: [Value; 2],
+}
+
+pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, CommandError> {
+    let (mut sheet, mut plan) = read(folder).context("--ready").map_err(usage)?;
+    let today = runtime().map_err(CommandError::setup)?.block_on(read_cluster())?;
+    let mut found = differences(&sheet.copy, &plan, &today);
+    found.extend(obstacles(&today.record, &sheet.copy.from.version));
+    found.extend(name_leader(&mut plan.cluster, &today));
+    found.retain(|(name, _)| !accepted.iter().any(|entry| entry.what.names_obstacle(name)));
+    let leader = today.record.nodes.first().map(|report| &report.node);
+    if sheet.copy.verdict != Pass {
+        found.insert(
+            0,
+            obstacle(
+                "",
+                sheet.copy.verdict,
+                format!("The rehearsal was not GO. {}", sheet.copy.headline),
+                "",
+            ),
+        );
+    }
+    let verdict = found.iter().map(|(_, finding)| finding.verdict).max().unwrap_or(Pass);
+    let scope = match plan.procedure.cluster_id {
+        Some(_) => "Its id, version, voters and mounts were compared, but not its policies, roles or files.",
+        None => "Only its version and voters were compared, because the rehearsal had no snapshot.",
+    };
+    let body = group![
+        list(found.iter().map(|(_, it)| format!("{} {}", it.what, it.advice))),
+        Normal.text(format!("{scope} Look at the disks of the standbys yourself.")),
+    ];
+    let word = if verdict == Pass { "READY" } else { "NOT READY" };
+    outln!(
+        "{}",
+        document::terminal::render(&banner(verdict, word, (&today.record.name).into(), body), wants_colour())
+    );
+    let findings = found.iter().map(
+        |(name, it)| json!({ "name": name, "verdict": it.verdict, "what": it.what, "advice": it.advice }),
+    );
+    print_json(&json!({ "verdict": verdict, "leader": leader, "findings": Vec::from_iter(findings) }));
+    if verdict == Pass {
+        write_instructions(&mut plan, &sheet.copy);
+        sheet.plan = Some(plan);
+        for (ending, page) in
+            [("md", report::rehearsal_markdown(&sheet)), ("html", report::rehearsal_html(&sheet))]
+        {
+            RunFolder::at(folder)
+                .write_whole(&format!("{PAGE}.{ending}"), page.as_bytes())
+                .map_err(CommandError::setup)?;
+        }
+        outln!("the steps for today's leader: {}.html", folder.join(PAGE).display());
+    }
+    Ok(verdict.into())
+}
+
+/// Steps that take another node for the leader would stop the real one first.
+fn name_leader(cluster: &mut PlannedCluster, today: &Today) -> Option<Obstacle> {
+    let leader = today.record.nodes.first().map_or("", |report| &report.node);
+    let of_raft = today.leader["leader_cluster_address"].as_str().and_then(Address::parse);
+    let of_raft = of_raft.map(|address| PlannedNode::placeholder(address.host));
+    let is_its = |node: &PlannedNode| {
+        today.leader["leader_address"] == *node.address
+            || of_raft.as_ref().is_some_and(|own| {
+                cluster.method == UpgradeMethod::Pods && own.pod().is_some() && own.pod() == node.pod()
+            })
+    };
+    let by_address = || cluster.nodes.iter().position(is_its);
+    if let Some(index) = cluster.nodes.iter().position(|node| node.name() == leader).or_else(by_address) {
+        cluster.leader = index;
+        return None;
+    }
+    let planned = cluster.nodes.get(cluster.leader)?;
+    Some(if planned.name() == PlannedNode::unnamed(cluster.leader + 1).name() {
+        obstacle("", Pass, format!("In the steps, {} is today's leader `{leader}`.", planned.host), "")
+    } else {
+        let what = format!("The steps know the leader `{leader}` neither by its id nor by its address.");
+        obstacle(
+            "name of the leader",
+            Inconclusive,
+            what,
+            "Give each file its `node_id`, and rehearse again.",
+        )
+    })
+}
+
+fn read(folder: &Path) -> Result<(RehearsalReport, UpgradePlan)> {
+    let path = folder.join(REHEARSAL_JSON);
+    let read = || -> Result<RehearsalReport> { Ok(serde_json::from_slice(&std::fs::read(&path)?)?) };
+    let mut sheet = read().explain(|error| {
+        format!("{}: {error}; name the folder that `rehearse --to` has written", path.display())
+    })?;
+    match sheet.plan.take() {
+        Some(plan) if !sheet.copy.paths_hidden => Ok((sheet, plan)),
+        _ => bail!(
+            "{} has no plan with your names; rehearse again with --to, and without --hide-paths",
+            path.display()
+        ),
+    }
+}
+
+async fn read_cluster() -> Result<Today, CommandError> {
+    let console = Console::new();
+    let (connection, token) =
+        Connection::for_reading(None, [None; 2], &mut |text| console.line(text)).await?;
+    console.line(&format!("reading {}", connection.endpoint.url));
+    let target = Target {
+        endpoint: connection.endpoint.clone(),
+        token: &token,
+        endpoint_at: &|url| connection.node_at(url),
+    };
+    let (record, _) = collect(&target).await.map_err(CommandError::setup)?;
+    let client = Client::new(&connection.endpoint).map_err(CommandError::setup)?.with_token(&token);
+    let read = async |path, key: &str| {
+        client.get(path).await.map(|response| response.body[key].clone()).unwrap_or_default()
+    };
+    let mount_tables = [read("sys/mounts", "data").await, read("sys/auth", "data").await];
+    let leader = client.get("sys/leader").await.map(|response| response.body).unwrap_or_default();
+    Ok(Today { record, leader, cluster_id: read("sys/seal-status", "cluster_id").await, mount_tables })
+}
+
+/// Every cluster has these, and no inventory lists them.
+fn built_in(kind: ResourceKind) -> &'static [&'static str] {
+    if kind == ResourceKind::Auth { &["token"] } else { &["cubbyhole", "identity", "sys"] }
+}
+
+fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<Obstacle> {
+    let record = &today.record;
+    let nodes = &plan.cluster.nodes;
+    let mut found = Vec::new();
+    let differs = |name: &str, what: String| obstacle(name, Fail, what, AGAIN);
+    let unread = |what: &str| {
+        obstacle(
+            what,
+            Inconclusive,
+            format!("Its {what} could not be read."),
+            "Give the token the policy of `vaultquake assess --policy`.",
+        )
+    };
+    match &record.version {
+        None => found.push(unread("version")),
+        Some(version) if is_other_version(version, &sheet.from.version) => {
+            found.push(differs(
+                "version",
+                format!("It runs {version}, and {} was rehearsed.", sheet.from.version),
+            ));
+        }
+        Some(_) => {}
+    }
+    if record.seal.as_ref().is_some_and(|seal| (seal == "shamir") != (plan.procedure.key_threshold > 0)) {
+        found.push(differs("seal", "It has another kind of seal.".into()));
+    }
+    let voters: Vec<_> = record.voters().map(|voter| &*voter.id).collect();
+    if voters.is_empty() {
+        found.push(unread("voters"));
+    } else if voters.len() != nodes.len()
+        || nodes.iter().flat_map(|node| &node.raft_id).any(|id| !voters.contains(&&**id))
+    {
+        let planned = nodes.iter().map(|node| node.name()).collect::<Vec<_>>().join(", ");
+        found.push(differs(
+            "voters",
+            format!("Its voters are {}, and the steps are for {planned}.", voters.join(", ")),
+        ));
+    }
+    if record.nodes.iter().all(|node| node.disks.is_empty()) {
+        found.push(unread("disks"));
+    }
+    let Some(id) = &plan.procedure.cluster_id else { return found };
+    if today.cluster_id != **id {
+        found.push(obstacle(
+            "id",
+            Fail,
+            "It does not show the cluster id of the snapshot.".into(),
+            "Check VAULT_ADDR.",
+        ));
+    }
+    for (kind, table) in [ResourceKind::Mount, ResourceKind::Auth].into_iter().zip(&today.mount_tables) {
+        let rehearsed = sheet.things.iter().filter(|row| row.kind == kind && row.before != Seen::Missing);
+        let rehearsed: BTreeSet<_> = rehearsed.map(|row| &*row.path).collect();
+        found.extend(table.is_null().then(|| unread(&format!("{}s", kind.words()))));
+        let paths = table.as_object().into_iter().flatten().map(|(path, _)| path.trim_end_matches('/'));
+        for name in paths
+            .filter(|path| !rehearsed.contains(path) && !built_in(kind).contains(path))
+            .map(|path| format!("{} {path}", kind.words()))
+        {
+            found.push(differs(&name, format!("The {name} was not rehearsed.")));
+        }
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_leader_must_be_known_unless_the_steps_have_placeholders() {
+        let record = Record::parse("sound.yaml".as_ref(), Record::EXAMPLE).unwrap();
+        let today = Today {
+            record,
+            cluster_id: Value::Null,
+            leader: json!({ "leader_address": "https://b:8200", "leader_cluster_address": "https://c.internal:8201" }),
+            mount_tables: Default::default(),
+        };
+        let named = |hosts: [&str; 2]| {
+            let node = |host: &str| PlannedNode {
+                address: format!("https://{host}:8200"),
+                ..PlannedNode::placeholder(host.into())
+            };
+            let mut cluster = PlannedCluster {
+                nodes: hosts.map(node).into(),
+                method: UpgradeMethod::Pods,
+                ..Default::default()
+            };
+            (name_leader(&mut cluster, &today).map(|(_, finding)| finding.verdict), cluster.leader)
+        };
+        assert_eq!([["x", "b"], ["x", "c"]].map(named), [(None, 1); 2]);
+        assert_eq!([["x", "d"], ["NODE_1", "NODE_2"]].map(named), [(Some(Inconclusive), 0), (Some(Pass), 0)]);
+    }
+
+    #[test]
+    fn only_what_has_changed_since_the_rehearsal_differs() {
+        let sheet = vaultquake_rehearsal::verdict::judge(&vaultquake_model::testing::copy_facts(), false);
+        let mut record = Record::parse("sound.yaml".as_ref(), Record::EXAMPLE).unwrap();
+        (record.version, record.seal) = (Some(sheet.from.version.clone()), Some("transit".into()));
+        let mut plan = UpgradePlan::default();
+        plan.procedure.cluster_id = Some("one".into());
+        let node =
+            |id: &String| PlannedNode { raft_id: Some(id.clone()), ..PlannedNode::placeholder(id.clone()) };
+        plan.cluster.nodes = record.voters().map(|voter| node(&voter.id)).collect();
+        let found = |edit: fn(&mut Today)| {
+            let mount_tables =
+                [json!({ "sys/": {}, "secret/": {} }), json!({ "token/": {}, "approle/": {} })];
+            let mut today =
+                Today { record: record.clone(), cluster_id: "one".into(), leader: Value::Null, mount_tables };
+            edit(&mut today);
+            differences(&sheet, &plan, &today).into_iter().map(|(name, _)| name).collect::<String>()
+        };
+        assert_eq!(found(|_| {}), "");
+        assert_eq!(found(|it| it.cluster_id = "two".into()), "id");
+        assert_eq!(found(|it| it.record.version = Some("9.0.0".into())), "version");
+        assert_eq!(found(|it| it.record.seal = Some("shamir".into())), "seal");
+        assert_eq!(found(|it| it.record.members[0].id = "other".into()), "voters");
+        assert_eq!(found(|it| it.mount_tables[0]["new/"] = json!({})), "secrets engine new");
+        assert_eq!(found(|it| it.mount_tables[1] = Value::Null), "auth methods");
+    }
+}

@@ -1,0 +1,85 @@
+//! Rehearses the steps of an upgrade on made-up data, which needs no sandbox.
+
+use super::sandbox_launcher::install;
+use super::scenario_run::request_on;
+use super::upgrade::{begins_again, conclude, upgrade_under_load};
+use super::upgrade_setup::{Upgrade, planned};
+use std::sync::Arc;
+use vaultquake_driver::error::{CommandError, usage};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::print_json;
+use vaultquake_driver::interrupts::Interrupts;
+use vaultquake_driver::load_scenarios::LoadedScenario;
+use vaultquake_driver::options::RehearseOptions;
+use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::writable_folders::check_out;
+use vaultquake_driver::write_reports::leak;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
+use vaultquake_model::record::RunFolder;
+use vaultquake_rehearsal::facts;
+use vaultquake_rehearsal::sandbox::{Rehearsal, RunPlan};
+use vaultquake_run::runner::{BackendChoice, Stop};
+use vaultquake_twin::Sources;
+
+pub(super) fn rehearse(
+    options: &RehearseOptions,
+    sources: &Sources,
+    to: &str,
+    rehearsal: Rehearsal,
+    (seed, command): (u64, String),
+) -> Result<Exit, CommandError> {
+    let terminal = Console::new();
+    let interrupts = Interrupts::listen()?;
+    let twin = Arc::new(sources.describe(None, None)?.with_all_voters_alive());
+    let from = twin.spec.server.clone().or(options.from.clone()).unwrap_or_default();
+    let (from, from_notes) = install(&from, options.allow_unpinned, &terminal)?;
+    let (to, to_notes) = install(to, options.allow_unpinned, &terminal)?;
+    if from.server == to.server {
+        return Err(usage(format!(
+            "--to: the cluster is taken to run {} already; name its version with --from",
+            to.server.version
+        )));
+    }
+    let LoadedScenario { scenario, known_findings, .. } = planned(&from, &to, None, &twin)?;
+    let overrides = [from_notes, to_notes].concat();
+    let run =
+        RunPlan { to: Some(to), known_findings, seed, overrides, command, ..RunPlan::new(from, scenario) };
+    check_out(&options.out).map_err(CommandError::setup)?;
+    let launch = |run, rehearsal| {
+        let _lock = terminal.lock_machine()?;
+        upgrade(&run, &rehearsal, &terminal, &interrupts).map_err(CommandError::setup)
+    };
+    Upgrade { options, sources, twin: &twin, terminal: &terminal }.rehearse(run, rehearsal, launch)
+}
+
+fn upgrade(
+    run: &RunPlan,
+    rehearsal: &Rehearsal,
+    terminal: &Arc<Console>,
+    interrupts: &Interrupts,
+) -> Result<(Exit, RunFolder)> {
+    let began_at = jiff::Timestamp::now();
+    let stop = Stop::default();
+    let folder = RunFolder::create(&rehearsal.out, began_at, &run.scenario.name, run.seed)?;
+    let Some(_registered) = interrupts.register(&stop) else { return Ok((Exit::Interrupted, folder)) };
+    let upgrade_to = Some(run.last_server().binary.clone());
+    let request =
+        request_on(BackendChoice::Process { binary: run.from.binary.clone(), upgrade_to }, run, &folder);
+    let lines = Arc::new(terminal.part(None));
+    let (upgraded, failure) = upgrade_under_load(request, &folder, lines.clone(), &stop);
+    lines.finish();
+    if failure.is_some() && begins_again(&run.scenario, &folder) {
+        return Ok((Exit::Trouble, folder));
+    }
+    let assemble = |failure| facts::without_snapshot((run, rehearsal), &folder, upgraded, failure, began_at);
+    let (sheet, exit) = conclude((&run.scenario, rehearsal), &folder, failure, &stop, assemble)?;
+    if let Some(leak) = leak(&folder)? {
+        bail!("this is a bug in Vaultquake: {leak}; remove that file");
+    }
+    print_json(&sheet);
+    for stores in ["nodes", "hosts"].into_iter().filter(|_| !rehearsal.keeps_copy) {
+        let _ = std::fs::remove_dir_all(folder.private().join(stores));
+    }
+    Ok((exit, folder))
+}

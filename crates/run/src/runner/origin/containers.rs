@@ -1,0 +1,82 @@
+//! New containers as the origin.
+
+use super::preparation::{absolute, open_collector, reserve_collector};
+use super::{Origin, Preparation, Prepared, RunDatabase, Startup};
+use crate::fault::link_needs;
+use crate::runner::run_error::{RunError, setup_failed};
+use crate::runner::seal_setup::SealSetup;
+use async_trait::async_trait;
+use std::path::Path;
+use std::sync::Arc;
+use vaultquake_cluster::backend::docker::{DockerCluster, LinkOptions};
+use vaultquake_cluster::backend::{Cluster, Credentials};
+use vaultquake_cluster::docker::Owner;
+use vaultquake_cluster::launch;
+use vaultquake_cluster::machine::own_program;
+use vaultquake_cluster::services::Installation;
+use vaultquake_model::{Scenario, Server};
+
+/// Each image comes with the name of the server's program in it.
+pub(super) struct Images<'i> {
+    pub first: (&'i str, &'i str),
+    pub upgrade_to: Option<(&'i str, &'i str)>,
+    /// The same server on this machine, which a KMS needs.
+    pub local_binary: Option<&'i Path>,
+}
+
+struct Containers(Arc<DockerCluster>);
+
+pub(super) async fn prepare(images: Images<'_>, preparation: Preparation<'_>) -> Result<Prepared, RunError> {
+    let Preparation { server, scenario, folder, run_id, .. } = preparation;
+    let seal_kind = scenario.blueprint.seal.kind;
+    let seal = SealSetup::start(seal_kind, "docker", server, images.local_binary, &folder.private()).await?;
+    let collector = reserve_collector(&scenario.blueprint)?;
+    let folders = preparation.folders()?;
+    let tuning = preparation.tuning();
+    let setup = preparation.node_setup(&tuning, &folders, &seal, collector.as_ref());
+    let owner = Owner { run_id: run_id.to_owned(), lock: absolute(folder.lock())? };
+    let cluster = setup.containers(owner, images.first, images.upgrade_to).await.map_err(setup_failed)?;
+
+    let host = cluster.gateway();
+    let opened = seal.open_at(host).and_then(|kms| Ok((kms, open_collector(collector, host)?)));
+    if opened.is_err() {
+        let _ = cluster.tear_down().await;
+    }
+    let (kms, collector) = opened?;
+
+    let exe = own_program().map_err(|error| setup_failed(format!("cannot find this program: {error}")))?;
+    let needs = link_needs(&scenario.timeline);
+    let cluster = Arc::new(cluster.with_links(LinkOptions { needs, exe, always_beside: false }));
+    Ok(Prepared { origin: Arc::new(Containers(cluster.clone())), cluster, kms, collector })
+}
+
+#[async_trait(?Send)]
+impl Origin for Containers {
+    async fn survey(&self, _: &Scenario, _upgrade_to: Option<&Server>) -> Result<Vec<String>, RunError> {
+        Ok(self.0.remarks())
+    }
+
+    async fn bring_up(&self, startup: &Startup<'_>) -> Result<Credentials, RunError> {
+        let options = startup.options(self.0.gateway());
+        let (access, operator) =
+            launch::start(startup.cluster.as_ref(), &startup.scenario.blueprint, options, startup.steps)
+                .await?;
+        startup.apply_blueprint(access, &operator).await
+    }
+
+    async fn database(
+        &self,
+        postgres: Option<&Installation>,
+        private: &Path,
+    ) -> Result<RunDatabase, RunError> {
+        RunDatabase::start(postgres, private, Some(self.0.gateway())).await
+    }
+
+    async fn tear_down(&self, _: &dyn Cluster) -> Result<(), RunError> {
+        self.0.tear_down().await.map_err(setup_failed)
+    }
+
+    fn containers(&self) -> Option<&DockerCluster> {
+        Some(&self.0)
+    }
+}

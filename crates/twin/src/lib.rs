@@ -1,0 +1,36 @@
+//! The twin of a user's cluster: one description, made from all its sources, on which any scenario runs.
+//!
+//! 1. [`Sources::read`] reads what `--like` and its short forms name.
+//! 2. [`Sources::describe`] settles each part of the cluster, and notes which source won.
+//! 3. `load` reads a scenario for that cluster, and `fit` refuses what cannot run there.
+//! 4. `place` chooses how the user's files run, and records what was the user's.
+//!
+//! Without any source a twin is empty, and a scenario runs on the cluster of its blueprint. `assess` writes
+//! the hosts and the entrance of the same twin into its drills.
+//!
+//! Internal: the library is the crate `vaultquake`.
+
+pub mod alerts;
+mod copy_limits;
+mod describe;
+mod entrance;
+mod equipment;
+pub mod files;
+mod fit;
+pub mod hosts;
+mod origins;
+mod placeholders;
+mod sources;
+mod stand_in;
+#[cfg(test)]
+mod tests;
+pub mod timing;
+mod up;
+
+pub use entrance::Entrance;
+pub use equipment::Equipment;
+pub use fit::Twin;
+pub use origins::runs;
+pub use sources::{Sources, TwinFlags};
+pub use stand_in::following_the_leader;
+pub use up::up_request;

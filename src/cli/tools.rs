@@ -1,0 +1,38 @@
+//! What the whole program adds to the commands of the core.
+
+use super::commands::kube;
+use std::sync::Arc;
+use vaultquake_conformance::config_service;
+use vaultquake_driver::error::CommandError;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::interrupts::Interrupts;
+use vaultquake_driver::options::RunOptions;
+use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::tools::Tools;
+use vaultquake_driver::twin_of_run::TwinOfRun;
+use vaultquake_explore::Law;
+
+pub struct AllTools;
+
+impl Tools for AllTools {
+    fn read_twin(
+        &self,
+        options: &RunOptions,
+        terminal: &Arc<Console>,
+        interrupts: &Arc<Interrupts>,
+    ) -> Result<TwinOfRun, CommandError> {
+        vaultquake_rehearsal_driver::read_twin(options, terminal, interrupts)
+    }
+
+    fn run_in_kubernetes(&self, options: &RunOptions) -> Exit {
+        kube::run(options)
+    }
+
+    fn case_ids(&self) -> Vec<&'static str> {
+        vaultquake_conformance::all().into_iter().chain(config_service::cases()).map(|case| case.id).collect()
+    }
+
+    fn law_names(&self) -> Vec<&'static str> {
+        Law::ALL.iter().map(|law| law.name()).collect()
+    }
+}

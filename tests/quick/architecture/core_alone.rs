@@ -1,0 +1,60 @@
+//! The core knows nothing of the tools around it, and does not build their libraries.
+
+use super::root;
+use std::collections::BTreeSet;
+use std::process::Command;
+
+/// The crates that `cargo quake` builds.
+const CORE: [&str; 13] = [
+    "cli",
+    "client",
+    "cluster",
+    "configcheck",
+    "driver",
+    "input",
+    "judge",
+    "load",
+    "model",
+    "policy",
+    "report",
+    "run",
+    "scenario",
+];
+
+/// Libraries that take long to build, and that only the tools need.
+const OF_TOOLS: [&str; 6] = ["hcl-rs", "k8s-openapi", "kube", "minijinja", "redis", "ssh-key"];
+
+/// The names of all that the package needs to be built, and its own.
+fn built_for(package: &str) -> BTreeSet<String> {
+    let tree = Command::new(env!("CARGO"))
+        .args(["tree", "--frozen", "--edges", "no-dev", "--prefix", "none", "--package", package])
+        .current_dir(root())
+        .output()
+        .unwrap();
+    assert!(tree.status.success(), "{}", String::from_utf8_lossy(&tree.stderr));
+    let tree = String::from_utf8(tree.stdout).unwrap();
+    tree.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
+}
+
+fn outside_the_core(built: &BTreeSet<String>) -> Vec<&str> {
+    let is_outside = |name: &&str| match name.strip_prefix("vaultquake-") {
+        Some(of_this_project) => !CORE.contains(&of_this_project),
+        None => OF_TOOLS.contains(name),
+    };
+    built.iter().map(String::as_str).filter(is_outside).collect()
+}
+
+#[test]
+fn the_core_builds_no_tool() {
+    let built = built_for("vaultquake-cli");
+    assert!(built.contains("vaultquake-run"), "{built:?}");
+    let outside = outside_the_core(&built);
+    assert!(outside.is_empty(), "the core needs {outside:?}; reach a tool through `driver::tools`");
+}
+
+#[test]
+fn a_crate_that_uses_tools_is_noticed() {
+    let built = built_for("vaultquake-twin");
+    let outside = outside_the_core(&built);
+    assert!(outside.contains(&"vaultquake-intake") && outside.contains(&"minijinja"), "{outside:?}");
+}
