@@ -60,7 +60,9 @@ fn main() {
                 |what: &str, usage: Usage| println!("{size:>10} {kind:9} {what:14} {}", usage.columns());
             print("read once", read_once(&folder.history()));
             print("recheck", recheck(&program, &folder));
-            if let Some(peer) = option("--peer").filter(|_| size <= PLAIN_MAX) {
+            if size <= PLAIN_MAX
+                && let Some(peer) = option("--peer")
+            {
                 print("peer's recheck", recheck(&peer, &folder));
             }
         }

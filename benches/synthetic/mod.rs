@@ -42,7 +42,8 @@ pub fn run_of(shape: &Shape) -> SavedRun {
         let (newest, value) = versions.back().copied().unwrap_or_default();
         let kind = rng.random_range(0..10);
         let unanswered = kind < 4 && rng.random_range(0..1_000) == 0;
-        let expected = (kind < 2).then(|| newest.saturating_sub(u64::from(rng.random_range(0..4) == 0)));
+        let expected =
+            if kind < 2 { Some(newest.saturating_sub(u64::from(rng.random_range(0..4) == 0))) } else { None };
         let writes = kind < 4 && expected.is_none_or(|expected| expected == newest);
         let fresh = n + 1;
         if writes {

@@ -119,7 +119,9 @@ fn excuses() -> String {
         .to_owned();
     for rule in Excuse::ALL.iter().map(|excuse| excuse.rule()) {
         let bold = if rule.outcomes.contains(&CheckOutcome::Violated) { "**" } else { "" };
-        let [covers, evidence, bound] = [rule.covers, rule.evidence, rule.bound].map(prose);
+        let covers = prose(rule.covers);
+        let evidence = prose(rule.evidence);
+        let bound = prose(rule.bound);
         page +=
             &format!("| {bold}`{}`{bold} | {covers} | {evidence} | {bound} | {} |\n", rule.name, rule.leaves);
     }

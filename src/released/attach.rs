@@ -62,7 +62,9 @@ impl AttachFile {
     }
     pub fn with(mut self, switch: AttachSwitch, on: bool) -> Self {
         self.headers.remove(switch.0);
-        self.headers.extend(on.then(|| (switch.0.to_owned(), HeaderText(String::new()))));
+        if on {
+            self.headers.insert(switch.0.to_owned(), HeaderText(String::new()));
+        }
         self
     }
     /// The headers to send.

@@ -131,7 +131,8 @@ impl NewerFields for Violation {
         inner.code = self.code().map(Into::into);
         inner.evidence = self.without_code().into();
         inner.details = pop_json(&mut inner.evidence, OF_DETAILS).unwrap_or_default();
-        let count = self.summary.strip_suffix(" more violations").filter(|_| self.evidence.is_empty());
+        let count =
+            if self.evidence.is_empty() { self.summary.strip_suffix(" more violations") } else { None };
         inner.stands_for = count.and_then(|count| count.parse().ok()).unwrap_or(0);
     }
 }
@@ -177,7 +178,8 @@ impl NewerFields for KnownFinding {
             inner.bounds = bounds;
         }
         if let Some((command, reason)) = command.split_once(ACCEPTED_FOR) {
-            (inner.command, inner.accepted_for) = (command.into(), Some(reason.into()));
+            inner.command = command.into();
+            inner.accepted_for = Some(reason.into());
         }
         (inner.code, inner.matches) = match split_tag(&self.matches) {
             Some((code, text)) => (Some(code.into()), (!text.is_empty()).then(|| text.into())),

@@ -140,8 +140,10 @@ pub struct Testbed {
 impl Testbed {
     fn inner(&self) -> runner::Testbed {
         let mut it = self.rest.clone();
-        (it.cluster, it.prefix, it.kms, it.collector) =
-            (self.cluster.clone(), self.prefix.clone(), self.kms.clone(), self.collector.clone());
+        it.cluster = self.cluster.clone();
+        it.prefix = self.prefix.clone();
+        it.kms = self.kms.clone();
+        it.collector = self.collector.clone();
         it
     }
 

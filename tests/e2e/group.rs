@@ -118,7 +118,7 @@ impl Group {
     /// Returns its name if a test has failed.
     pub fn finish(self) -> Option<&'static str> {
         crate::harness::finish_group(self.failed);
-        self.failed.then_some(self.name)
+        if self.failed { Some(self.name) } else { None }
     }
 }
 

@@ -167,7 +167,7 @@ impl Running {
             let seen = events(folder).iter().any(&fits);
             let ended = self.child.try_wait().unwrap();
             assert!(seen || ended.is_none(), "ended before {what}: {}", self.stderr());
-            seen.then_some(())
+            if seen { Some(()) } else { None }
         });
     }
 

@@ -128,10 +128,11 @@ fn killed() -> Result<(), Failed> {
     assert!(children.len() >= 8, "three nodes, their link agents, the KMS and the keeper: {children:?}");
     signal(running.pid(), "KILL");
     wait_for("all children have ended", Duration::from_secs(10), || {
-        children
-            .iter()
-            .all(|child| state_and_parent(child).is_none_or(|(state, _)| state == "Z"))
-            .then_some(())
+        if children.iter().all(|child| state_and_parent(child).is_none_or(|(state, _)| state == "Z")) {
+            Some(())
+        } else {
+            None
+        }
     });
     assert!(["/etc", "/opt"].iter().all(|folder| !Path::new(folder).join("vaultquake-trace").exists()));
     Ok(())

@@ -174,7 +174,11 @@ impl Team {
         wait_for("the record is complete", WITHIN, || {
             let record = self.json(&line, 0)["collected"].take();
             let knows_health = record["members"].as_array()?.iter().all(|own| own["is_alive"].is_boolean());
-            (is_ready(&record) && knows_health && record["unknown"].as_array()?.len() == 1).then_some(record)
+            if is_ready(&record) && knows_health && record["unknown"].as_array()?.len() == 1 {
+                Some(record)
+            } else {
+                None
+            }
         })
     }
 }

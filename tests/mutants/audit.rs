@@ -44,9 +44,9 @@ pub fn one_dropped(text: &str, ctx: &State) -> String {
 
 /// Adds the plaintext value to the entry.
 pub fn value_in_plain(text: &str, ctx: &State) -> String {
-    match ctx.last_value().filter(|_| ctx.one_in(20)) {
-        Some(value) => format!("{{\"type\":\"debug\",\"value\":\"{value}\"}}\n{text}\n"),
-        None => format!("{text}\n"),
+    match ctx.last_value() {
+        Some(value) if ctx.one_in(20) => format!("{{\"type\":\"debug\",\"value\":\"{value}\"}}\n{text}\n"),
+        _ => format!("{text}\n"),
     }
 }
 

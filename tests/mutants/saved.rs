@@ -31,7 +31,9 @@ pub fn keep(name: &str, folder: &RunFolder) -> Result<()> {
         }
         if file == "run.json" {
             let info: RunInfo = serde_json::from_slice(&content).explain(failed)?;
-            let [os, kernel, cpu] = ["linux", "", ""].map(str::to_owned);
+            let os = str::to_owned("linux");
+            let kernel = str::to_owned("");
+            let cpu = str::to_owned("");
             let info = RunInfo { machine: Machine { os, kernel, cpu, cores: 0, memory_mib: 0 }, ..info };
             content = serde_json::to_vec(&info).explain(failed)?;
         }
@@ -79,6 +81,7 @@ pub fn check_in_tiny_pieces(run: &SavedRun, whole: &RunResult) -> Result<()> {
     save(run, &folder);
     let source = RunSource::open(&folder)?;
     let found = FolderJudge::read(source, Sizes { block: 13, chunk: 4, memory_bytes: 0 }, &|_| {}).result();
-    let [found, whole] = [found, whole.clone()].map(without_choice_of_proof);
+    let found = without_choice_of_proof(found);
+    let whole = without_choice_of_proof(whole.clone());
     if found == whole { Ok(()) } else { bail!("in tiny pieces: {found:#?}\nin one piece: {whole:#?}") }
 }

@@ -41,7 +41,9 @@ fn every_link_resolves_and_none_leaves_the_book() {
                 (!page.starts_with("docs") || target.starts_with(&book))
                     && (anchor.is_empty() || anchors(&target).iter().any(|it| it == anchor))
             });
-            broken.extend((!resolves).then(|| format!("{}: {link}", page.display())));
+            if !resolves {
+                broken.push(format!("{}: {link}", page.display()));
+            }
         }
     }
     assert!(broken.is_empty(), "{broken:#?}");

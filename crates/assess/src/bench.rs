@@ -71,7 +71,7 @@ impl Bench {
         if self.interrupts.caught() {
             return Some(INTERRUPTED);
         }
-        (Instant::now() + length > self.deadline).then_some(OUT_OF_TIME)
+        if Instant::now() + length > self.deadline { Some(OUT_OF_TIME) } else { None }
     }
 
     /// Starts the drills in this order, and returns when all have ended. `purpose` is for the progress.
@@ -157,7 +157,7 @@ impl Bench {
     fn again<'v>(&self, job: Job<'v>, unusable: &Unusable) -> Option<Job<'v>> {
         let attempt = job.attempt + u8::from(unusable.remedy != Remedy::Later);
         let may_help = unusable.remedy != Remedy::None && attempt <= ATTEMPTS;
-        (may_help && self.obstacle(job.length()).is_none()).then_some(Job { attempt, ..job })
+        if may_help && self.obstacle(job.length()).is_none() { Some(Job { attempt, ..job }) } else { None }
     }
 
     fn drop_what_cannot_start(&self, waiting: &mut VecDeque<Job>) {
@@ -236,10 +236,13 @@ fn in_short(result: &Result<DrillResult, Unusable>, upper_bound: Option<DrillRes
         (Err(unusable), None) => return format!("no result, because {}", unusable.why),
     };
     let mut parts = vec![format!("{} without service", duration(reading.outage_s()))];
-    parts.extend((reading.lasting_share() > 0.0).then(|| "it did not return by itself".to_owned()));
+    if reading.lasting_share() > 0.0 {
+        parts.push("it did not return by itself".to_owned());
+    }
     let failed = reading.clients.iter().filter(|client| client.failure.is_some());
     parts.extend(failed.map(|client| format!("{} did not come back", client.id)));
-    parts
-        .extend((reading.lost_writes > 0).then(|| format!("{} lost", counted(reading.lost_writes, "write"))));
+    if reading.lost_writes > 0 {
+        parts.push(format!("{} lost", counted(reading.lost_writes, "write")));
+    }
     parts.join(", ")
 }

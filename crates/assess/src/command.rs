@@ -56,13 +56,18 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     if let Some(accept) = options.accept.as_ref().and_then(|path| path.canonicalize().ok()) {
         deployment.not_understood.retain(|file| file.path.canonicalize().is_ok_and(|path| path != accept));
     }
-    if let Some(spec) = options.server.as_deref().filter(|_| options.plan) {
+    if options.plan
+        && let Some(spec) = options.server.as_deref()
+    {
         let product = spec.split(['@', '=']).next().unwrap_or_default();
         let version = spec[product.len()..].strip_prefix('@').filter(|text| Version::parse(text).is_some());
         state_server(&mut deployment.facts, product, version);
     }
-    let old =
-        (!options.against.is_empty()).then(|| inputs::read(&options.against, options.env.as_deref(), &[]));
+    let old = if options.against.is_empty() {
+        None
+    } else {
+        Some(inputs::read(&options.against, options.env.as_deref(), &[]))
+    };
     let mut old = old.transpose().map_err(|error| usage(format!("--against: {error}")))?.map(|(old, _)| old);
     let capacity = Capacity::of_this_machine(options.within.0, &options.out, storage(&deployment).is_raft());
     let sizes = record.as_ref().map(|record| trials(&record.size, &capacity)).unwrap_or_default();
@@ -118,7 +123,8 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let session = Session { options, paths, sizes, earlier, bench, setting, folder, server, accepted };
     let mut assessment = session.assess(deployment, old).map_err(CommandError::setup)?;
     assessment.left_aside = ignored;
-    (assessment.started_at, assessment.took_s) = (started_at.to_string(), began.elapsed().as_secs_f64());
+    assessment.started_at = started_at.to_string();
+    assessment.took_s = began.elapsed().as_secs_f64();
     session.publish(&mut assessment, &planned.deployment.place).map_err(CommandError::setup)?;
     let standing = assessment.change.as_ref().map_or(assessment.standing, |change| change.standing);
     Ok(if interrupts.caught() { Exit::Interrupted } else { Verdict::from(standing).into() })

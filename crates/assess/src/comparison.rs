@@ -120,7 +120,9 @@ impl Comparison {
 
 impl Spread {
     pub fn as_duration(&self) -> String {
-        let [low, typical, high] = [self.low, self.typical, self.high].map(duration);
+        let low = duration(self.low);
+        let typical = duration(self.typical);
+        let high = duration(self.high);
         let unit = high.split(' ').nth(1).map(|unit| format!(" {unit}")).unwrap_or_default();
         if low == high {
             typical

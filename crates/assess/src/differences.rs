@@ -42,7 +42,11 @@ fn placed(found: FileDifference, variant: &Variant) -> Option<Difference> {
     match given {
         Some(file) if file.owner == Owner::NextServer => None,
         Some(file) if has_defaults && file.owner == Owner::Server => {
-            found.lines.is_empty().then(|| Difference { can_change_result: false, ..Difference::new(found) })
+            if found.lines.is_empty() {
+                Some(Difference { can_change_result: false, ..Difference::new(found) })
+            } else {
+                None
+            }
         }
         Some(file) => {
             let lines: Vec<_> = found.lines.iter().map(|line| file.source.place(*line)).collect();
@@ -52,7 +56,13 @@ fn placed(found: FileDifference, variant: &Variant) -> Option<Difference> {
             let place = FileLines { file: path, lines: found.lines.iter().copied().collect() };
             Some(Difference { places: vec![place], ..Difference::new(found) })
         }
-        None => found.lines.is_empty().then(|| Difference::new(found)),
+        None => {
+            if found.lines.is_empty() {
+                Some(Difference::new(found))
+            } else {
+                None
+            }
+        }
     }
 }
 

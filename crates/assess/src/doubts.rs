@@ -36,8 +36,7 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
     let unread = variant.deployment.unread.iter();
     undecided.extend(unread.map(|file| format!("{} was not used: {}", file.path.display(), file.why)));
     let has_stand_in = variant.all_readings().any(|run| run.has_stand_in);
-    if let Some(storage) = variant.deployment.server.config.untested_storage.as_ref().filter(|_| has_stand_in)
-    {
+    if has_stand_in && let Some(storage) = &variant.deployment.server.config.untested_storage {
         undecided
             .push(format!("The drills ran on a stand-in for {storage}, so their times may not be yours."));
     }
@@ -72,8 +71,11 @@ fn slow_switch(deployment: &Deployment) -> Option<String> {
 fn lost_audit(variant: &Variant) -> Option<String> {
     let run = variant.readings(Event::LogRotated).into_iter().find(|run| run.has_lost_audit)?.run;
     let page = run.join("report.html");
-    (!variant.foresees(Event::LogRotated))
-        .then(|| format!("A log rotation lost audit entries. See {}.", page.display()))
+    if variant.foresees(Event::LogRotated) {
+        None
+    } else {
+        Some(format!("A log rotation lost audit entries. See {}.", page.display()))
+    }
 }
 
 /// What only a minority of the runs shows is no risk yet, and must not pass in silence.

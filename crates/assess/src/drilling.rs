@@ -270,8 +270,11 @@ impl Session<'_> {
         self.bench.run("drills", [(old, Event::Rollout)].into_iter().chain(pairs).filter(|_| differs));
         rollout::confirm(&self.bench, old);
         let events: BTreeSet<_> = new.events().chain(Event::GUARDS).collect();
-        let comparisons =
-            differs.then(|| compare_drills(&self.bench, "comparing", [old, new], events, PAIRS_MIN));
+        let comparisons = if differs {
+            Some(compare_drills(&self.bench, "comparing", [old, new], events, PAIRS_MIN))
+        } else {
+            None
+        };
         self.run_drills(new);
         new.violations.adopt_rollout(&old.violations);
         let new_risks =
@@ -295,7 +298,10 @@ impl Session<'_> {
             Ok(variant)
         };
         let trials = try_fixes(&self.bench, current, &self.risks(current), edited)?;
-        let Some((patched, is_exact)) = trials.patched.filter(|_| !trials.edits.is_empty()) else {
+        if trials.edits.is_empty() {
+            return Ok((trials.fixes, None));
+        }
+        let Some((patched, is_exact)) = trials.patched else {
             return Ok((trials.fixes, None));
         };
         let apply_in = vaultquake_intake::patch_root(&trials.edits);
@@ -313,7 +319,8 @@ impl Session<'_> {
                     && patched.values(*event, &Metric::Outage).1.is_empty()
             })
             .collect();
-        let forecast = (is_exact && not_tried.is_empty()).then(|| forecast(&patched, self.options.slo));
+        let forecast =
+            if is_exact && not_tried.is_empty() { Some(forecast(&patched, self.options.slo)) } else { None };
         let file = written.strip_prefix(&self.folder)?.to_owned();
         Ok((
             trials.fixes,

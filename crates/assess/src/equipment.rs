@@ -59,8 +59,9 @@ pub fn state_server(facts: &mut Facts, product: &str, version: Option<&str>) {
     if !facts.product.is_known() {
         facts.product = Fact::Stated(product, place.clone());
     }
-    if let Some(version) =
-        version.filter(|_| !facts.version.is_known() && facts.product.known() == Some(&product))
+    if let Some(version) = version
+        && !facts.version.is_known()
+        && facts.product.known() == Some(&product)
     {
         facts.version = Fact::Stated(version.to_owned(), place);
     }
@@ -72,13 +73,14 @@ pub fn other_server(facts: &Facts, ran: &Server, is_chosen: bool) -> Option<Stri
     let product = facts.product.known()?;
     let other_version = facts.version.known().filter(|version| !is_chosen && !runs(version, ran));
     let version = other_version.map(|version| format!(" {version}")).unwrap_or_default();
-    (product.name() != ran.product || other_version.is_some()).then(|| {
-        format!(
-            "You run {product}{version}, and the drills ran on {} {}. Name your server with --server \
+    if product.name() == ran.product && other_version.is_none() {
+        return None;
+    }
+    Some(format!(
+        "You run {product}{version}, and the drills ran on {} {}. Name your server with --server \
              {product}=PATH.",
-            ran.product, ran.version
-        )
-    })
+        ran.product, ran.version
+    ))
 }
 
 #[cfg(test)]

@@ -57,14 +57,15 @@ impl Blocker {
 pub fn blockers(event: Event, readings: &[DrillResult], deployment: &Deployment) -> Vec<(Blocker, f64)> {
     let seen: Vec<_> = readings.iter().flat_map(|reading| blockers_of_run(reading, deployment)).collect();
     let mut blockers: Vec<(Blocker, f64)> = Vec::new();
-    let rotation = deployment.operations.upkeep.rotation.as_ref().filter(|_| event == Event::LogRotated);
+    let rotation =
+        if event == Event::LogRotated { deployment.operations.upkeep.rotation.as_ref() } else { None };
     let restarts_nodes = rotation.is_some_and(|rotation| rotation.effect == RotationEffect::Restarts)
         || event == Event::AllRestart
         || event == Event::PowerLoss && storage(deployment).is_raft();
     let unseals_by_hand = deployment.facts.unseal.value() == Some(&Unsealer::People);
-    blockers.extend(
-        (restarts_nodes && unseals_by_hand && !readings.is_empty()).then_some((Blocker::Unseal, 1.0)),
-    );
+    if restarts_nodes && unseals_by_hand && !readings.is_empty() {
+        blockers.push((Blocker::Unseal, 1.0));
+    }
     for (blocker, _) in &seen {
         let is_alike = |other: &Blocker| other.is_like(blocker);
         let shares: Vec<_> =
@@ -169,8 +170,10 @@ fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<E
     let event = drill.event;
     let described = describe(drill.event);
     let fault_s = drill.hold.0.as_secs_f64();
-    let added_s =
-        variant.takeover.get().filter(|_| !described.keeps_leader).map_or(0.0, |takeover| takeover.added_s);
+    let added_s = match variant.takeover.get() {
+        Some(takeover) if !described.keeps_leader => takeover.added_s,
+        _ => 0.0,
+    };
     let measured_s =
         Spread::from_samples(&readings.iter().map(|run| run.outage_s() + added_s).collect::<Vec<_>>());
     let paged = paged(readings);
@@ -192,8 +195,11 @@ fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<E
         fault_s,
         measured_s,
         is_upper_bound: variant.upper_bound(event).is_some(),
-        needs_person: (!blockers.is_empty())
-            .then(|| crate::words::listed(blockers.iter().map(|(blocker, _)| blocker.in_words()), "and")),
+        needs_person: if blockers.is_empty() {
+            None
+        } else {
+            Some(crate::words::listed(blockers.iter().map(|(blocker, _)| blocker.in_words()), "and"))
+        },
         outage_s,
         budget_bears: budget.allows(outage_s),
         per_month: per_month.typical,

@@ -32,12 +32,14 @@ impl LoggedGrowth {
             about(log.logins),
             about(log.leases.round())
         );
-        let risk = (log.leases > LEASES_MAX).then(|| {
+        let risk = if log.leases > LEASES_MAX {
             let limit = thousands(LEASES_MAX as u64);
             let what =
                 format!("{text} Each new leader has to load them all, and the server warns from {limit} on.");
-            Risk::new(Code::LeasesGrow, Harm::Outage, what).advising(FEWER_LEASES)
-        });
+            Some(Risk::new(Code::LeasesGrow, Harm::Outage, what).advising(FEWER_LEASES))
+        } else {
+            None
+        };
         let mut growth =
             Self { text, risks: risk.into_iter().collect::<Vec<_>>(), undecided: log.unread.clone() };
         if let Some(entities) = log.entities.as_ref().filter(|entities| entities.created >= CREATED_MIN) {

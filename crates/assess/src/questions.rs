@@ -126,7 +126,7 @@ pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
         Paragraph { remarks: [question].into_iter().chain(guess).collect(), lines: answers(row) }
     });
     let files = deployment.and_then(|deployment| files_to_review(path, &text, deployment));
-    let safeguards = unknown_safeguards(facts).filter(|_| !text.contains("safeguards:"));
+    let safeguards = if text.contains("safeguards:") { None } else { unknown_safeguards(facts) };
     let new = open
         .filter(|paragraph| !text.contains(&paragraph.remarks[0]))
         .chain(files)
@@ -142,7 +142,10 @@ fn unknown_safeguards(facts: &Facts) -> Option<Paragraph> {
         .map(Safeguard::describe)
         .map(|guard| format!("  {}: true   # {}", guard.key, guard.holds))
         .collect();
-    (!lines.is_empty()).then(|| Paragraph {
+    if lines.is_empty() {
+        return None;
+    }
+    Some(Paragraph {
         remarks: vec![
             "What keeps a rare event from becoming a total loss. Each is true or false.".to_owned(),
         ],
@@ -162,7 +165,10 @@ fn files_to_review(sheet: &Path, text: &str, deployment: &Deployment) -> Option<
     let paths = unread.chain(deployment.not_understood.iter().map(|file| &*file.path));
     let mut items: Vec<_> = paths.filter_map(item).filter(|item| !text.contains(item)).collect();
     items.dedup();
-    (!items.is_empty()).then(|| Paragraph {
+    if items.is_empty() {
+        return None;
+    }
+    Some(Paragraph {
         remarks: vec![
             "OPEN: These files were not understood. List those that change no fact under `reviewed`."
                 .to_owned(),

@@ -13,7 +13,8 @@ pub fn rate(event: Event, deployment: &Deployment) -> (Spread, RateSource) {
     if let Some(&stated) = deployment.promises.events_per_month.get(&event) {
         return (Spread::from_samples(&[stated]), RateSource::Stated);
     }
-    let rotation = deployment.operations.upkeep.rotation.as_ref().filter(|_| event == Event::LogRotated);
+    let rotation =
+        if event == Event::LogRotated { deployment.operations.upkeep.rotation.as_ref() } else { None };
     if let Some(scheduled) = rotation.and_then(|rotation| rotation.per_month) {
         return (Spread::from_samples(&[scheduled]), RateSource::Stated);
     }
@@ -33,13 +34,13 @@ fn around(typical: f64) -> Spread {
 /// count.
 fn observed(count: f64, months: f64, guess: f64) -> Option<Spread> {
     if months < MONTHS_MIN {
-        return (count > guess).then(|| Spread { low: count, ..around(count) });
+        return if count > guess { Some(Spread { low: count, ..around(count) }) } else { None };
     }
     // An event that was never seen can still happen.
     let typical = count.max(0.5) / months;
     let [low, high] =
         [(count.sqrt() - 1.0).max(0.0), (count + 1.0).sqrt() + 1.0].map(|root| root.powi(2) / months);
-    (count > 0.0 || high < guess * GUESS_UNCERTAINTY).then_some(Spread { low, typical, high })
+    if count > 0.0 || high < guess * GUESS_UNCERTAINTY { Some(Spread { low, typical, high }) } else { None }
 }
 
 #[cfg(test)]

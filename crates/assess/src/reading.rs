@@ -84,7 +84,7 @@ impl DrillResult {
             && !reading.has_probe_restarted
             && deployment.promises.failover.is_none_or(|limit| reading.outage_s() <= limit.0.as_secs_f64());
         // A takeover is extrapolated, which would multiply the excess.
-        (has_passed && is_harmless && drill.event != Event::Takeover).then_some(reading)
+        if has_passed && is_harmless && drill.event != Event::Takeover { Some(reading) } else { None }
     }
 
     pub fn new(
@@ -273,7 +273,13 @@ fn paged(run: &LaboratoryRun, deployment: &Deployment) -> Option<Paged> {
     match fired.min_by_key(|(_, wait)| *wait) {
         Some((name, wait)) => Some(Paged::Alert { name: name.clone(), waits_s: wait.0.as_secs_f64() }),
         None if incidents.iter().any(|row| is_missed(row.verdict)) => Some(Paged::Nobody),
-        None => (!incidents.is_empty()).then_some(Paged::Undecided),
+        None => {
+            if incidents.is_empty() {
+                None
+            } else {
+                Some(Paged::Undecided)
+            }
+        }
     }
 }
 
@@ -296,7 +302,7 @@ fn meter<'r>(run: &'r LaboratoryRun, drill: &Drill) -> Meter<'r> {
         result: &run.result,
         charts: &run.charts,
         fault_ms,
-        heal_ms: can_return.then(|| fault_ms + drill.hold.as_ms()),
+        heal_ms: if can_return { Some(fault_ms + drill.hold.as_ms()) } else { None },
         expects_pauses: drill.event == Event::LeaderSlow
             || fault.is_some_and(|fault| fault.kind == FaultKind::RotateAudit),
     }

@@ -34,7 +34,7 @@ impl Rehearsals<'_> {
         let all = &self.deployment.snapshots;
         let newest = all.iter().max_by_key(|path| path.metadata().and_then(|file| file.modified()).ok())?;
         let has_neighbours = all.iter().any(|other| other != newest && other.parent() == newest.parent());
-        let folder = newest.parent().filter(|_| has_neighbours);
+        let folder = if has_neighbours { newest.parent() } else { None };
         let snapshot = folder.map_or(newest.clone(), |folder| Path::new(".").join(folder));
         self.bench.console.line("restoring the snapshot in a sandbox");
         Some(self.rehearse("restore", &["--restore"], &snapshot, [RESTORE_JSON, RESTORE_HTML]))
@@ -81,7 +81,9 @@ impl Rehearsals<'_> {
             arguments.push(OsString::from_iter([flag.as_ref(), path.as_os_str()]));
         }
         arguments.extend(self.options.unwrap.as_ref().map(|command| format!("--unwrap={command}").into()));
-        arguments.extend(self.options.allow_unpinned.then(|| "--allow-unpinned".into()));
+        if self.options.allow_unpinned {
+            arguments.push("--allow-unpinned".into());
+        }
         let last_line = self.run(&arguments, &self.folder.join("runs").join(format!("{name}.log")))?;
         let mut runs = std::fs::read_dir(&out).into_iter().flatten().flatten().map(|entry| entry.path());
         let Some(run) = runs.find(|run| run.join(json).is_file()) else {

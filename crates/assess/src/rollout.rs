@@ -57,8 +57,9 @@ pub fn judge(old: &Variant, new: &Variant) -> Rollout {
 }
 
 fn harm(reading: &DrillResult) -> Option<String> {
-    let lost = (reading.lost_writes > 0).then(|| "acknowledged writes were lost".to_owned());
-    let lasting = (reading.direct.lasting_share > 0.0).then(|| "the service did not return".to_owned());
+    let lost = if reading.lost_writes > 0 { Some("acknowledged writes were lost".to_owned()) } else { None };
+    let lasting =
+        if reading.direct.lasting_share > 0.0 { Some("the service did not return".to_owned()) } else { None };
     reading.breakdown.clone().or(lost).or(lasting)
 }
 

@@ -53,7 +53,9 @@ impl Capacity {
 }
 
 pub fn as_fill(size: &Size) -> Fill {
-    let [leases, entities, mounts] = [size.leases, size.entities, size.mounts].map(Option::unwrap_or_default);
+    let leases = Option::unwrap_or_default(size.leases);
+    let entities = Option::unwrap_or_default(size.entities);
+    let mounts = Option::unwrap_or_default(size.mounts);
     Fill { leases, entities, mounts, ..Fill::EMPTY }
 }
 

@@ -114,9 +114,10 @@ impl Statements {
             Verdict::Inconclusive => self.undecided.push(finding.clone()),
             Verdict::Pass => {}
         }
-        let Some(restore_s) =
-            report.restore_ms.filter(|_| report.verdict != Verdict::Fail).map(|ms| ms / 1e3)
-        else {
+        if report.verdict == Verdict::Fail {
+            return finding;
+        }
+        let Some(restore_s) = report.restore_ms.map(|ms| ms / 1e3) else {
             return finding;
         };
         if let Some(rto) = rto.filter(|rto| restore_s > *rto) {

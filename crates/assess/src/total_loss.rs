@@ -68,7 +68,9 @@ impl Loss {
 impl Evidence<'_> {
     pub fn judge(self) -> TotalLoss {
         let mut losses = vec![self.all_nodes(Lost::AllNodes), self.zone(), self.region()];
-        losses.extend(has_seal_key(self.facts()).then(|| self.seal_key()));
+        if has_seal_key(self.facts()) {
+            losses.push(self.seal_key());
+        }
         losses.push(self.key_holders());
         let those = |standing| {
             listed(losses.iter().filter(|loss| loss.standing == standing).map(|loss| loss.of.noun()), "or")
@@ -160,8 +162,11 @@ impl Evidence<'_> {
     fn backup(&self, of: Lost) -> Loss {
         let backup = &self.facts().backup;
         let failed = if let Some(Restore::Failed(reason)) = self.restore { Some(reason) } else { None };
-        let none =
-            (backup.known() == Some(&Backup::None)).then_some("Nothing is left, because no backup is made.");
+        let none = if backup.known() == Some(&Backup::None) {
+            Some("Nothing is left, because no backup is made.")
+        } else {
+            None
+        };
         let of_job =
             self.missing(&OF_BACKUP[..2]).or(AGAINST_BACKUP.iter().find_map(|code| self.finding(*code)));
         if let Some(cause) = none.or(failed).or(of_job.filter(|_| backup.is_known())) {
@@ -191,7 +196,7 @@ impl Evidence<'_> {
 
     fn zone(&self) -> Loss {
         let undecided = |text: String| Loss::new(Lost::Zone, Standing::Undecided, text);
-        let lost = self.facts().nodes_in_largest_zone().filter(|_| self.facts().zones.is_known());
+        let lost = if self.facts().zones.is_known() { self.facts().nodes_in_largest_zone() } else { None };
         let Some((&nodes, lost)) = self.facts().nodes.known().zip(lost) else {
             return undecided("It is not known how the nodes are spread over zones.".to_owned());
         };

@@ -95,7 +95,11 @@ pub fn points(all: &[Saved]) -> Vec<Point> {
         started_at: saved.started_at,
         standing: saved.standing,
         risks: saved.risks.len(),
-        month_s: saved.not_run.iter().all(|drill| !drill.is_needed).then_some(saved.forecast.month_s.typical),
+        month_s: if saved.not_run.iter().all(|drill| !drill.is_needed) {
+            Some(saved.forecast.month_s.typical)
+        } else {
+            None
+        },
         leases: saved.record().and_then(|record| record.size.leases),
         since: all[..index]
             .iter()

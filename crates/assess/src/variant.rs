@@ -101,7 +101,7 @@ impl Variant {
     /// `None` once a run on a calm machine has given a reading.
     pub fn upper_bound(&self, event: Event) -> Option<DrillResult> {
         let Results { readings, upper_bound, .. } = self.results(event);
-        upper_bound.filter(|_| readings.is_empty())
+        if readings.is_empty() { upper_bound } else { None }
     }
 
     pub fn readings(&self, event: Event) -> Vec<DrillResult> {

@@ -49,11 +49,13 @@ pub struct Occurrences {
 impl Occurrences {
     pub fn add(&mut self, time: Timestamp) {
         if self.count == 0 {
-            (self.first, self.last) = (time, time);
+            self.first = time;
+            self.last = time;
         }
         let pause = time.duration_since(self.last).max(self.first.duration_since(time));
         self.longest_pause = self.longest_pause.max(pause);
-        (self.first, self.last) = (self.first.min(time), self.last.max(time));
+        self.first = self.first.min(time);
+        self.last = self.last.max(time);
         self.count = self.count.saturating_add(1);
     }
 
@@ -62,7 +64,7 @@ impl Occurrences {
     }
 
     pub fn mean_pause(&self) -> Option<SignedDuration> {
-        (self.count > 1).then(|| self.span().div_f64(f64::from(self.count - 1)))
+        if self.count > 1 { Some(self.span().div_f64(f64::from(self.count - 1))) } else { None }
     }
 }
 
@@ -83,7 +85,8 @@ pub struct CredentialUse {
 
 impl CredentialUse {
     fn issue(&mut self, time: Timestamp) {
-        (self.issued, self.is_issue_logged) = (Some(time), true);
+        self.issued = Some(time);
+        self.is_issue_logged = true;
     }
 
     fn renew(&mut self, time: Timestamp) {
@@ -140,7 +143,11 @@ impl CredentialHistory {
     pub(crate) fn add(&mut self, entry: &Entry) {
         let kept = self.tokens.len() + self.leases.len() + self.secret_ids.len();
         let has_room = kept + self.certificates.len() + self.paths.len() < CREDENTIALS_MAX;
-        let Some(time) = entry.time().filter(|_| has_room) else {
+        if !has_room {
+            self.left_out += 1;
+            return;
+        }
+        let Some(time) = entry.time() else {
             self.left_out += 1;
             return;
         };
@@ -161,7 +168,7 @@ impl CredentialHistory {
             (key, client)
         });
         if outcome != Outcome::Denied && is_followed(entry, &path) {
-            let client = sender.map(|(_, client)| client).filter(|_| entry.engine() != "kv");
+            let client = if entry.engine() != "kv" { sender.map(|(_, client)| client) } else { None };
             self.add_path(entry, &path, client, time);
         }
         if outcome != Outcome::Succeeded {
@@ -198,7 +205,9 @@ impl CredentialHistory {
         self.tokens.entry(key).or_insert_with(|| {
             let identity = token.identity();
             let holder = Fingerprint::client(token.display_name(), &identity);
-            self.batch_ttls_s.extend(identity.is_batch.then(|| (key, token.ttl_s())));
+            if identity.is_batch {
+                self.batch_ttls_s.insert(key, token.ttl_s());
+            }
             self.clients.insert(holder, identity);
             CredentialUse { holder, issued: token.issued(), ..CredentialUse::default() }
         })

@@ -76,7 +76,9 @@ impl Joiner {
         if self.is_in_string {
             self.is_in_string = self.is_escaped || byte != b'"';
             self.is_escaped = !self.is_escaped && byte == b'\\';
-            self.key.extend((self.is_in_string && self.key.len() < KEY_BYTES_MAX).then_some(byte));
+            if self.is_in_string && self.key.len() < KEY_BYTES_MAX {
+                self.key.push(byte);
+            }
             return out.push(byte);
         }
         match byte {
@@ -84,7 +86,10 @@ impl Joiner {
             b'\n' => return out.push(byte),
             b' ' | b'\t' | b'\r' => return,
             b',' if !self.has_text => return,
-            b'"' => (self.is_in_string, _) = (true, self.key.clear()),
+            b'"' => {
+                self.is_in_string = true;
+                self.key.clear();
+            }
             b'{' | b'[' => self.open(byte),
             _ => {}
         }

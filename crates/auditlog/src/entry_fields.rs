@@ -180,7 +180,7 @@ impl Entry<'_> {
             return None;
         };
         let ttl_s = seconds(auth.token_ttl);
-        (ttl_s > 0).then(|| (ttl_s, text(&auth.token_type) == "batch"))
+        if ttl_s > 0 { Some((ttl_s, text(&auth.token_type) == "batch")) } else { None }
     }
 
     /// Whether the server made a new entity for this request.
@@ -235,10 +235,13 @@ impl Entry<'_> {
 
     pub fn identity(&self) -> Option<Identity> {
         // The token that comes with a login says nothing about who logs in.
-        let auth = self.auth.as_ref().filter(|_| self.kind == Kind::Response || !self.is_login())?;
+        if self.kind != Kind::Response && self.is_login() {
+            return None;
+        }
+        let auth = self.auth.as_ref()?;
         let identity = auth.identity();
         let has_rights = !identity.token_policies.is_empty() || !identity.entity_id.is_empty();
-        (has_rights || !text(&auth.client_token).is_empty()).then_some(identity)
+        if has_rights || !text(&auth.client_token).is_empty() { Some(identity) } else { None }
     }
 
     pub fn operation(&self) -> Operation {
@@ -287,7 +290,10 @@ impl Entry<'_> {
     /// Vault hashes the parameters of a read in the data, and also logs them in clear in the URI.
     pub fn query(&self) -> &str {
         let is_read = matches!(self.operation(), Operation::Read | Operation::List);
-        text(&self.request.request_uri).split_once('?').filter(|_| is_read).map_or("", |(_, query)| query)
+        match text(&self.request.request_uri).split_once('?') {
+            Some((_, query)) if is_read => query,
+            _ => "",
+        }
     }
 
     pub fn wrap_ttl(&self) -> u64 {

@@ -73,7 +73,11 @@ fn cri_piece(line: &str) -> Option<Piece<&str>> {
     let (_, rest) = line.starts_with(|c: char| c.is_ascii_digit()).then(|| line.split_once(' '))??;
     let (stream, rest) = rest.split_once(' ').filter(|(stream, _)| matches!(*stream, "stdout" | "stderr"))?;
     let (tag, text) = rest.split_once(' ').unwrap_or((rest, ""));
-    matches!(tag, "P" | "F").then_some(Piece { text, is_stderr: stream == "stderr", is_partial: tag == "P" })
+    if matches!(tag, "P" | "F") {
+        Some(Piece { text, is_stderr: stream == "stderr", is_partial: tag == "P" })
+    } else {
+        None
+    }
 }
 
 /// The pieces of a line so far.
@@ -113,7 +117,8 @@ impl<'f> Unwrapper<'f> {
 
     /// Takes none for a line that was too long. Request entries may be left out once there was a response.
     pub fn line(&mut self, line: Option<&str>, number: u64, each: Each) {
-        (self.number, self.last_in_line.0) = (number, None);
+        self.number = number;
+        self.last_in_line.0 = None;
         let kind = match line {
             Some(line) if line.trim_start_matches('\u{feff}').trim_ascii().is_empty() => return,
             Some(line) => self.unwrap(line, 0, each),
@@ -175,7 +180,7 @@ impl<'f> Unwrapper<'f> {
                 continue;
             }
             let (found, length) = if line[at..].starts_with('\\') || line[at..].starts_with("\"\"") {
-                let quoted = unquote(&line[start..]).filter(|_| may_wrap);
+                let quoted = if may_wrap { unquote(&line[start..]) } else { None };
                 budget =
                     budget.saturating_sub(quoted.as_ref().map_or(line.len() - start, |(_, length)| *length));
                 let Some((text, length)) = quoted else { continue };

@@ -130,7 +130,9 @@ fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut
         found.finish(&mut add);
         if kind == Kind::Request || found.has_response || !found.has_request {
             tally.add_lines(found.lines);
-            tally.traffic.damaged_files.extend(gauge.is_damaged.get().then(|| file.to_owned()));
+            if gauge.is_damaged.get() {
+                tally.traffic.damaged_files.push(file.to_owned());
+            }
             break;
         }
     }

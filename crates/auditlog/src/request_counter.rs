@@ -69,7 +69,8 @@ impl<'a> Tally<'a> {
         self.traffic.over_limit += u64::from(index.is_none());
         if let Some((index, (ttl_s, is_batch))) = index.zip(entry.issued_token()) {
             let (sum_s, times) = self.issued.entry((index, is_batch)).or_default();
-            (*sum_s, *times) = (sum_s.saturating_add(ttl_s), *times + 1);
+            *sum_s = sum_s.saturating_add(ttl_s);
+            *times += 1;
         }
         let Some(time) = entry.time() else {
             self.traffic.untimed += 1;
@@ -124,12 +125,12 @@ impl<'a> Tally<'a> {
         push_shape(key, &request.data);
         if let Some(&index) = self.requests.get(key.as_slice()) {
             let known = &mut self.traffic.requests[index];
-            (known.times, known.longest_array) =
-                (known.times + 1, known.longest_array.max(request.longest_array));
+            known.times += 1;
+            known.longest_array = known.longest_array.max(request.longest_array);
             return Some(index);
         }
 
-        let new_identity = identity.filter(|_| request.identity == Some(next));
+        let new_identity = if request.identity == Some(next) { identity } else { None };
         // The key repeats the namespace and the path.
         let size = size_of::<Request>()
             + 2 * key.len()

@@ -42,7 +42,11 @@ impl Sightings {
     pub(crate) fn add(&mut self, entry: &Entry, request: Option<usize>) {
         let time = entry.time();
         self.hours.extend(time.map(|time| time.as_second() / 3600));
-        let Some((time, request)) = time.zip(request).filter(|_| self.all.len() < ARRIVALS_MAX) else {
+        if self.all.len() >= ARRIVALS_MAX {
+            self.is_partial = true;
+            return;
+        }
+        let Some((time, request)) = time.zip(request) else {
             self.is_partial = true;
             return;
         };

@@ -86,7 +86,9 @@ impl RunCa {
     ) -> io::Result<String> {
         let mut names = vec!["localhost".to_owned(), address.to_string(), node.to_owned()];
         // A balancer or a recorder on this machine shows it too.
-        names.extend((!address.is_loopback()).then(|| "127.0.0.1".to_owned()));
+        if !address.is_loopback() {
+            names.push("127.0.0.1".to_owned());
+        }
         let (certificate, key) = self.sign(node, names, validity)?;
         put_whole(&files.cert_file, certificate.pem().as_bytes(), 0o644)?;
         put_whole(&files.key_file, key.serialize_pem().as_bytes(), 0o600)?;

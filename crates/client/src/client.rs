@@ -75,7 +75,7 @@ impl Client {
         // Without an explicit TLS configuration reqwest looks for a process-wide one and panics, for plain
         // http too.
         let tls = endpoint.tls.clone().unwrap_or_else(TlsMaterial::trusting_nobody);
-        let other_name = endpoint.name.as_ref().filter(|_| endpoint.tls.is_some());
+        let other_name = if endpoint.tls.is_some() { endpoint.name.as_ref() } else { None };
         // The TLS library sends the host name of the URL to the server, so another DNS name has to be in the
         // URL. An IP address is never sent. A proxy would connect to the name in the URL, so there it is only
         // checked.
@@ -263,7 +263,7 @@ impl Client {
         let status = response.status().as_u16();
         let headers = response.headers().clone();
         let bytes = response.bytes().await.map_err(failed)?;
-        let forwarding = self.proxy.as_ref().filter(|_| self.base.starts_with("http:"));
+        let forwarding = if self.base.starts_with("http:") { self.proxy.as_ref() } else { None };
         if let Some(error) = forwarding.and_then(|proxy| proxy.own_response(status, &bytes)) {
             return Err(no_answer(error.to_string()));
         }

@@ -25,7 +25,8 @@ impl ClientCertificate {
         params.distinguished_name.push(DnType::CommonName, name);
         params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         // With these it has the identifier of its key, by which servers recognise a trusted certificate.
-        (params.is_ca, params.use_authority_key_identifier_extension) = (rcgen::IsCa::ExplicitNoCa, true);
+        params.is_ca = rcgen::IsCa::ExplicitNoCa;
+        params.use_authority_key_identifier_extension = true;
         let key = KeyPair::generate()?;
         let pem = params.self_signed(&key)?.pem();
         Ok((Self::from_pem(pem.as_bytes(), key.serialize_pem().as_bytes())?, pem))

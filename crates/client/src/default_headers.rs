@@ -59,7 +59,9 @@ impl DefaultHeaders {
         for (name, value) in &self.headers {
             headers.insert(name, value.clone());
         }
-        if let Some(namespace) = self.namespace.as_ref().filter(|_| !is_of_the_cluster(path)) {
+        if let Some(namespace) = &self.namespace
+            && !is_of_the_cluster(path)
+        {
             headers.insert(NAMESPACE, namespace.clone());
         }
     }

@@ -127,7 +127,7 @@ impl Endpoint {
 
     /// The proxy, if it gets the requests themselves instead of opening a tunnel.
     pub(super) fn forwarding_proxy(&self) -> Option<&Proxy> {
-        self.proxy().filter(|_| self.tls.is_none())
+        if self.tls.is_none() { self.proxy() } else { None }
     }
 
     /// A new connection, before any TLS. For plain http through a proxy, it leads to the proxy.

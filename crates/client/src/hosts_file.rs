@@ -32,7 +32,7 @@ impl Addresses {
         let address = text.lines().find_map(|line| {
             let mut words = line.split_whitespace();
             let address: IpAddr = words.next()?.parse().ok()?;
-            words.any(|name| name == self.host).then_some(address)
+            if words.any(|name| name == self.host) { Some(address) } else { None }
         });
         Ok(address.map(|address| SocketAddr::new(address, self.port)))
     }

@@ -91,7 +91,7 @@ impl Proxy {
         let credentials = format!("{}:{}", url.username(), url.password().unwrap_or_default());
         let basic = BASE64_STANDARD.encode(percent_decode_str(&credentials).collect::<Vec<u8>>());
         let mut authorization =
-            HeaderValue::try_from(format!("Basic {basic}")).ok().filter(|_| credentials != ":");
+            if credentials != ":" { HeaderValue::try_from(format!("Basic {basic}")).ok() } else { None };
         authorization.iter_mut().for_each(|value| value.set_sensitive(true));
         Ok(Self { variable, authority, address, authorization, way_around, first_failure: OnceLock::new() })
     }
@@ -126,8 +126,11 @@ impl Proxy {
     /// The error, if the response to a plain request is the proxy's own. The errors of a server are JSON.
     pub(super) fn own_response(&self, status: u16, body: &[u8]) -> Option<ProxyError> {
         let is_page = body.trim_ascii_start().first().is_some_and(|first| *first != b'{');
-        (status == 407 || is_page && matches!(status, 401 | 403 | 500..))
-            .then(|| self.error_of_status(status))
+        if status == 407 || is_page && matches!(status, 401 | 403 | 500..) {
+            Some(self.error_of_status(status))
+        } else {
+            None
+        }
     }
 
     pub(super) async fn connect(&self) -> io::Result<TcpStream> {

@@ -44,7 +44,11 @@ impl ProxySettings {
             let is_local = host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback());
             let mut exceptions = self.first(&EXCEPTIONS).into_iter().flat_map(|(_, list)| list.split(','));
             let is_excepted = exceptions.any(|entry| covers(&entry.trim().to_lowercase(), host, port));
-            self.first(if https { &FOR_HTTPS } else { &FOR_HTTP }).filter(|_| !is_local && !is_excepted)
+            if !is_local && !is_excepted {
+                self.first(if https { &FOR_HTTPS } else { &FOR_HTTP })
+            } else {
+                None
+            }
         })
     }
 

@@ -46,7 +46,7 @@ impl QuotaRefusals {
         let mut refusals = self.0.lock().unwrap();
         let now = Instant::now();
         let going_on = refusals.span.filter(|(_, last)| now - *last < CONTINUOUS_WITHIN);
-        let first = is_refused.then(|| going_on.map_or(now, |(first, _)| first));
+        let first = if is_refused { Some(going_on.map_or(now, |(first, _)| first)) } else { None };
         refusals.span = first.map(|first| (first, now));
         refusals.count += u64::from(is_refused);
         first

@@ -235,12 +235,13 @@ impl<'d> Cursor<'d> {
             }
             page.elements.pop();
             let is_needed = page.elements.last().is_none_or(|next| &page.bytes[next.key.clone()] > from);
-            if let Some(child) = child.filter(|_| is_needed) {
+            if is_needed && let Some(child) = child {
                 let page = self.database.page(child)?;
-                let left = self
-                    .bytes_left
-                    .checked_sub(page.bytes.len() as u64)
-                    .filter(|_| self.path.len() < DEPTH_MAX);
+                let left = if self.path.len() < DEPTH_MAX {
+                    self.bytes_left.checked_sub(page.bytes.len() as u64)
+                } else {
+                    None
+                };
                 self.bytes_left = left.ok_or_else(|| malformed("its pages form a loop"))?;
                 self.path.push(page);
             }

@@ -121,8 +121,11 @@ pub async fn start(
     options: StartOptions<'_>,
     progress: &dyn Progress,
 ) -> Result<(Credentials, Client), BootstrapError> {
-    let store =
-        cluster.nodes().first().and_then(|first| cluster.store(&first.id)).filter(|_| !options.is_measured);
+    let store = if options.is_measured {
+        None
+    } else {
+        cluster.nodes().first().and_then(|first| cluster.store(&first.id))
+    };
     let quick = store.and_then(|store| QuickStart::apply(&store.data.with_file_name(node_config::FILE)));
     let formed =
         bootstrap::form_from(cluster, &blueprint.seal, cluster.ca_file(), options.saved, quick, progress)

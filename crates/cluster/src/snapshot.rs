@@ -186,7 +186,6 @@ pub fn number(state: &mut impl Read) -> io::Result<u64> {
 
 /// Snapshots for the tests of this crate and of those above it.
 pub mod testing {
-    //! Snapshots that tests put together.
 
     use super::{SUMS, Sha256};
     use flate2::Compression;

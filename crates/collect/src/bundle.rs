@@ -117,7 +117,7 @@ fn record([index, statuses, configs, hosts, metrics]: [Value; 5]) -> Result<Reco
     Ok(Record {
         address: address.map_or_else(|| "the bundle".to_owned(), |url| url.origin().ascii_serialization()),
         collected_at,
-        listed_by: (!members.is_empty()).then(|| "sys/metrics".to_owned()),
+        listed_by: if members.is_empty() { None } else { Some("sys/metrics".to_owned()) },
         members,
         size,
         nodes: vec![responses::node(&name, &config["config"], host)],

@@ -86,17 +86,21 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     let mut record = Record {
         address: target.endpoint.url.clone(),
         collected_at: Timestamp::from_second(Timestamp::now().as_second())?,
-        has_leader: leadership.is_object().then(|| {
-            is_alone
-                || routing.leader > 0
-                || text(&leadership["leader_address"]).is_some()
-                || lists.running.is_object()
-        }),
+        has_leader: if leadership.is_object() {
+            Some(
+                is_alone
+                    || routing.leader > 0
+                    || text(&leadership["leader_address"]).is_some()
+                    || lists.running.is_object(),
+            )
+        } else {
+            None
+        },
         listed_by: listed_by.map(str::to_owned),
         members: members.unwrap_or_default(),
         nodes,
         audit: responses::audit(&reader.read(leader, "sys/audit").await),
-        routing: (!is_of_node && !is_alone).then_some(routing),
+        routing: if !is_of_node && !is_alone { Some(routing) } else { None },
         ..responses::identity(&health, &seal, &config)
     };
     if has_raft {
@@ -166,7 +170,7 @@ async fn reach(
     for (tried, node) in nodes.into_iter().enumerate() {
         // Each private address can cost a timeout.
         let is_hopeless = tried >= 2 && reached.is_empty();
-        let endpoint = node.address.as_deref().filter(|_| !is_hopeless).and_then(target.endpoint_at);
+        let endpoint = if is_hopeless { None } else { node.address.as_deref().and_then(target.endpoint_at) };
         if let Some(endpoint) = endpoint.filter(|own| own.tls.is_some() || target.endpoint.tls.is_none())
             && health["cluster_id"].is_string()
             && reader.public(&endpoint, HEALTH).await["cluster_id"] == health["cluster_id"]

@@ -69,8 +69,20 @@ impl Lists {
         let running = listed.iter().find(|node| server["address"] == cluster_address(node));
         let all_run = listed.len() >= entries(&self.autopilot["servers"]).count();
         let is_alive = match state["healthy"].as_bool() {
-            Some(true) => (running.is_some() || listed.is_empty() || all_run).then_some(true),
-            Some(false) => (span(&state["last_contact"]) > Some(SILENT_FOR)).then_some(false),
+            Some(true) => {
+                if running.is_some() || listed.is_empty() || all_run {
+                    Some(true)
+                } else {
+                    None
+                }
+            }
+            Some(false) => {
+                if span(&state["last_contact"]) > Some(SILENT_FOR) {
+                    Some(false)
+                } else {
+                    None
+                }
+            }
             None => running.map(|_| true),
         };
         Member { id, votes, is_alive, version: text(&running.unwrap_or(state)["version"]) }
@@ -86,7 +98,7 @@ impl Lists {
 
     fn own(&self, node: &Value, field: &str) -> Option<String> {
         let alike = items(&self.running["nodes"]).iter().filter(|other| other[field] == node[field]);
-        text(&node[field]).filter(|_| alike.count() == 1)
+        if alike.count() == 1 { text(&node[field]) } else { None }
     }
 
     /// The leader comes first.

@@ -49,8 +49,8 @@ pub fn node(name: &str, config: &Value, host: &Value) -> NodeReport {
     let store = text(&raft["path"]).map(PathBuf::from);
     NodeReport {
         node: name.to_owned(),
-        options: config.is_object().then(|| options(config)),
-        has_retry_join: store.is_some().then(|| raft.get("retry_join").is_some()),
+        options: if config.is_object() { Some(options(config)) } else { None },
+        has_retry_join: if store.is_some() { Some(raft.get("retry_join").is_some()) } else { None },
         store,
         disks: items(&host["disk"]).iter().filter_map(disk).collect(),
     }

@@ -32,7 +32,9 @@ impl EditedFile {
 
     /// Like [`Self::replace`], in the copy of a file whose original runs too. So no line is left untested.
     pub fn replace_in_copy(&mut self, parts: Vec<(Range<usize>, String)>, reason: FileDifference) {
-        self.explained.extend((!parts.is_empty()).then(|| reason.in_file(&self.given.path)));
+        if !parts.is_empty() {
+            self.explained.push(reason.in_file(&self.given.path));
+        }
         self.splice_as_expected(parts);
     }
 
@@ -56,7 +58,11 @@ impl EditedFile {
         let mut lines = changed_lines(&self.expected, &lines(ran));
         lines.retain(|line| !self.explained.iter().any(|known| known.lines.contains(line)));
         let other = FileDifference::decisive("Other text ran in place of these lines.", "what they say");
-        let other = (!lines.is_empty()).then(|| FileDifference { lines, ..other.in_file(&self.given.path) });
+        let other = if lines.is_empty() {
+            None
+        } else {
+            Some(FileDifference { lines, ..other.in_file(&self.given.path) })
+        };
         self.explained.iter().cloned().chain(other).collect()
     }
 

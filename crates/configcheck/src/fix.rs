@@ -85,7 +85,7 @@ impl Fix {
                 *key.split('.').fold(&mut values, |parent, key| &mut parent[key]) = value.clone();
             }
         }
-        (!values.is_null()).then_some(values)
+        if values.is_null() { None } else { Some(values) }
     }
 
     /// For a chart that is a dependency of another one, whose values have it under its name.

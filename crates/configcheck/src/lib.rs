@@ -181,7 +181,7 @@ fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {
     } else if has(&["test"]) {
         Some("this is a file of vault-benchmark, not the configuration of a server")
     } else {
-        has(&["path"]).then_some("this is a policy, not the configuration of a server")
+        if has(&["path"]) { Some("this is a policy, not the configuration of a server") } else { None }
     }
 }
 

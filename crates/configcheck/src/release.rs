@@ -66,8 +66,10 @@ impl Release {
     pub(crate) fn caveat(&self) -> Option<String> {
         let names: Vec<_> = tried(self.product).iter().map(Version::to_string).collect();
         let is_tried = tried(self.product).contains(&self.version) && !self.is_enterprise;
-        (!is_tried)
-            .then(|| format!("how {self} differs from {}, on which the rules were tried", names.join(", ")))
+        if is_tried {
+            return None;
+        }
+        Some(format!("how {self} differs from {}, on which the rules were tried", names.join(", ")))
     }
 }
 

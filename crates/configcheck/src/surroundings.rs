@@ -26,6 +26,6 @@ impl Surroundings {
     /// Whether a variable such as `API_ADDR` is set. `None` if that is unknown.
     pub(crate) fn has(&self, variable: &str) -> Option<bool> {
         let is_set = self.variables.contains(variable);
-        (is_set || self.has_no_other_variables).then_some(is_set)
+        if is_set || self.has_no_other_variables { Some(is_set) } else { None }
     }
 }

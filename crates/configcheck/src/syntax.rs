@@ -9,7 +9,7 @@ use vaultquake_input::Hcl;
 pub fn host_and_port(text: &str) -> Option<(&str, &str)> {
     let (host, port) = text.rsplit_once(':')?;
     let is_bracketed = host.starts_with('[') && host.ends_with(']');
-    (is_bracketed || !host.contains([':', '[', ']'])).then_some((host, port))
+    if is_bracketed || !host.contains([':', '[', ']']) { Some((host, port)) } else { None }
 }
 
 pub fn ip(host: &str) -> Option<IpAddr> {

@@ -48,7 +48,7 @@ pub fn doubt(config: &Config, stanza: &Stanza, setting: Setting) -> Option<Doubt
         }
         (Kind::Text | Kind::Ciphers | Kind::Any, _) => false,
     };
-    (!is_verified).then_some(Doubt::NeedsServer)
+    if is_verified { None } else { Some(Doubt::NeedsServer) }
 }
 
 /// Whether every machine has this address, and nothing else in the files has its port.

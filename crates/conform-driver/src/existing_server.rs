@@ -18,7 +18,8 @@ pub async fn connect(
 ) -> Result<(SubjectChoice, Server), CommandError> {
     let given = Options::given(&options.addr, &options.ca_cert, &options.token_file);
     // The cases run in the root namespace.
-    let variable = |name: &str| variable_of_this_process(name).filter(|_| !name.ends_with("_NAMESPACE"));
+    let variable =
+        |name: &str| if name.ends_with("_NAMESPACE") { None } else { variable_of_this_process(name) };
     let connection = Connection::resolve(&given, &variable, progress)?;
     let endpoint = connection.endpoint.clone();
     let token = connection.token.clone().unwrap_or_default();

@@ -124,14 +124,16 @@ impl ServerUnderTest {
                 let owner = Owner { run_id, lock: std::path::absolute(folder.lock()).map_err(failed)? };
                 let cluster =
                     Arc::new(setup.containers(owner, (&image, &program), None).await.map_err(failed)?);
-                (subject.gateway, subject.docker) = (Some(cluster.gateway()), Some(cluster.clone()));
+                subject.gateway = Some(cluster.gateway());
+                subject.docker = Some(cluster.clone());
                 subject.own(cluster);
                 binary
             }
             SubjectChoice::Address { endpoint, token, destructive } => {
                 subject.backend = endpoint.url.clone();
                 subject.nodes = vec![Node { id: NodeId::new("n1"), endpoint }];
-                (subject.operator_token, subject.may_disturb) = (token, destructive);
+                subject.operator_token = token;
+                subject.may_disturb = destructive;
                 None
             }
         };

@@ -214,7 +214,8 @@ impl AcceptFile {
                 let names = EndingKind::ALL.map(EndingKind::name);
                 let help = format!("it is one of {}", names.join(", "));
                 let kind = EndingKind::ALL[find(&name, names, "a calendar has no such kind", &help)?];
-                let [path, client] = ["path", "client"].map(get);
+                let path = get("path");
+                let client = get("client");
                 if path.iter().chain(&client).all(|pattern| fits_everything(pattern)) {
                     bail!("this would accept everything of its kind; add `path` or `client`");
                 }

@@ -250,7 +250,7 @@ pub fn request(
         out: options.out.clone(),
         command: repeat_command(options, &planned.path, seed),
         known_findings: planned.known_findings.clone(),
-        saved_states: saved_stores_folder().ok().filter(|_| options.reuse && !fills_disk),
+        saved_states: if options.reuse && !fills_disk { saved_stores_folder().ok() } else { None },
         siblings: ParallelRuns::none(),
         postgres: target.postgres.clone(),
         prometheus: find_prometheus(&std::env::var_os("PATH").unwrap_or_default()).ok(),
@@ -265,7 +265,8 @@ fn repeat_command(options: &RunOptions, path: &Path, seed: u64) -> String {
     let mut alone = RunOptions { paths, seed, out, repeat, deny_skips, kube, ..options.clone() };
     if options.kube.is_named() {
         // The attach file and the remarks were made for this run.
-        (alone.backend, alone.cluster) = (Backend::Kubernetes, None);
+        alone.backend = Backend::Kubernetes;
+        alone.cluster = None;
         alone.kube = KubeOptions { remarks: Vec::new(), ..options.kube.clone() };
     }
     command_line::for_shell("run", &alone)
@@ -282,7 +283,8 @@ mod tests {
         let cluster = Some("cluster.yaml".into());
         let mut options =
             RunOptions { backend, cluster, repeat: 3, out: "/pod".into(), ..RunOptions::default() };
-        (options.kube.place.context, options.kube.remarks) = (Some("test".into()), vec!["a remark".into()]);
+        options.kube.place.context = Some("test".into());
+        options.kube.remarks = vec!["a remark".into()];
         let command = repeat_command(&options, Path::new("a.yaml"), 7);
         assert_eq!(command, "vaultquake run a.yaml --seed 7 --backend kubernetes --context test");
     }

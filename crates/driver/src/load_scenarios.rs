@@ -87,7 +87,7 @@ pub fn load_scenarios_with(
     tag: Option<&str>,
     rules: &[PathBuf],
 ) -> Result<Vec<LoadedScenario>> {
-    let rules = (!rules.is_empty()).then(|| load_rules(rules)).transpose()?;
+    let rules = if !rules.is_empty() { Some(load_rules(rules)?) } else { None };
     let files = find_scenarios(paths)?;
     let mut planned = Vec::new();
     let mut errors = Vec::new();

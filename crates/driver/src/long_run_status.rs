@@ -31,7 +31,9 @@ pub fn describe(status: &RunStatus) -> String {
         }
     }));
     parts.push(format!("{} of {} requests failed", thousands(failed), thousands(requests)));
-    parts.extend((faults > 0).then(|| format!("fault {}", thousands(faults))));
+    if faults > 0 {
+        parts.push(format!("fault {}", thousands(faults)));
+    }
     parts.join(" · ")
 }
 

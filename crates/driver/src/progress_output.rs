@@ -26,7 +26,7 @@ impl Console {
     }
 
     fn frontend(&self) -> Option<&'static dyn Frontend> {
-        frontend::installed().filter(|_| !self.is_silent)
+        if self.is_silent { None } else { frontend::installed() }
     }
 
     /// Prints a permanent line, above any progress bars.

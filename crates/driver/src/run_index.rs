@@ -12,7 +12,7 @@ const SLO_JSON: &str = "slo.json";
 /// `None` also if it is that of another night.
 pub fn read_slo(folder: &RunFolder, suite: &SuiteReport) -> Option<SloReport> {
     let slo: SloReport = serde_json::from_slice(&std::fs::read(folder.root().join(SLO_JSON)).ok()?).ok()?;
-    (slo.started_at == suite.started_at).then_some(slo)
+    if slo.started_at == suite.started_at { Some(slo) } else { None }
 }
 
 /// Writes the result of a suite for programs, for pull requests, and as the index page of these runs.

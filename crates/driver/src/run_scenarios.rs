@@ -292,11 +292,17 @@ impl Servers {
             return Ok(Self { first: resolve_versions(options, progress)?, upgrading: None });
         }
         let first = resolve_server(options, progress)?;
-        Ok(Self { first, upgrading: some_upgrade.then(|| resolve_versions(options, progress)).transpose()? })
+        Ok(Self {
+            first,
+            upgrading: if some_upgrade { Some(resolve_versions(options, progress)?) } else { None },
+        })
     }
 
     fn for_scenario(&self, scenario: &Scenario) -> &ServerUnderTest {
-        self.upgrading.as_ref().filter(|_| scenario.replaces_versions()).unwrap_or(&self.first)
+        match &self.upgrading {
+            Some(upgrading) if scenario.replaces_versions() => upgrading,
+            _ => &self.first,
+        }
     }
 
     fn find_postgres(&mut self, progress: &mut dyn FnMut(&str)) -> Result<(), CommandError> {

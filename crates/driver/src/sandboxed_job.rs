@@ -63,6 +63,6 @@ fn start_inside(words: &[&str]) -> Result<()> {
 fn read_job<J: DeserializeOwned>() -> Result<J> {
     keep_no_dumps();
     // Any process but the first of the new namespaces would change the mounts of the machine.
-    let job = (std::process::id() == 1).then(|| serde_json::from_reader(io::stdin().lock()).ok()).flatten();
+    let job = if std::process::id() == 1 { serde_json::from_reader(io::stdin().lock()).ok() } else { None };
     Ok(job.ok_or("this command is started by Vaultquake, not by people")?)
 }

@@ -78,17 +78,21 @@ pub fn resolve_server(
                 }
             };
             let server = Server { product, version: "unknown".to_owned() };
-            let shared = (!file.runners.is_empty()).then(|| {
+            let shared = if file.runners.is_empty() {
+                None
+            } else {
                 let runners = file.runners.len() + 1;
-                format!(
+                Some(format!(
                     "{runners} runners share the reads; only those of the first are checked for consistency"
-                )
-            });
+                ))
+            };
             // The run reports addresses and files that cannot be used.
             let reached = [nodes_of(&file), services_of(&file)].into_iter().flatten().flatten();
             let remarks = connection_remarks(&reached.collect::<Vec<_>>());
             // Without a file, the variables were named already.
-            remarks.iter().filter(|_| path.is_some()).for_each(|remark| progress(remark));
+            if path.is_some() {
+                remarks.iter().for_each(|remark| progress(remark));
+            }
             let backend = BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None };
             let overrides = shared.into_iter().chain(remarks).chain(args.kube.remarks.clone()).collect();
             Ok(ServerUnderTest::new(backend, server, overrides, None))
@@ -165,12 +169,13 @@ pub fn in_containers(
 fn unofficial(server: &ServerBinary) -> Option<String> {
     let ServerBinary { product, version, path, sha256, origin } = server;
     let path = path.display();
-    (!server.is_official()).then(|| {
-        format!(
-            "the server binary is {path} ({origin}), SHA-256 {sha256}, not known to be the official \
+    if server.is_official() {
+        return None;
+    }
+    Some(format!(
+        "the server binary is {path} ({origin}), SHA-256 {sha256}, not known to be the official \
              {product} {version}"
-        )
-    })
+    ))
 }
 
 #[cfg(test)]

@@ -6,5 +6,9 @@ pub use vaultquake_model::shell_quote;
 
 /// The flag that makes another process of this program as verbose as this one.
 pub fn verbosity_flag() -> Option<&'static str> {
-    if tracing::enabled!(Level::DEBUG) { Some("-vv") } else { tracing::enabled!(Level::INFO).then_some("-v") }
+    if tracing::enabled!(Level::DEBUG) {
+        Some("-vv")
+    } else {
+        if tracing::enabled!(Level::INFO) { Some("-v") } else { None }
+    }
 }

@@ -10,8 +10,11 @@ use vaultquake_run::runner::BackendChoice;
 /// Why `--storage` does not fit the other options.
 pub fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
     let is_existing = matches!(options.backend, Backend::Attach | Backend::Kubernetes);
-    (is_existing && options.storage.is_some())
-        .then_some("an existing cluster keeps its storage: remove --storage")
+    if is_existing && options.storage.is_some() {
+        Some("an existing cluster keeps its storage: remove --storage")
+    } else {
+        None
+    }
 }
 
 /// Puts the scenario on the storage that `--storage` names. The run refuses what does not work there.

@@ -206,7 +206,10 @@ impl Campaign<'_> {
         Turn { server, area, theme, is_compared }: Turn,
         launchers: &mut [Launcher],
     ) -> Result<()> {
-        let api = self.shared.as_ref().filter(|_| is_compared).unwrap_or(&self.apis[server]);
+        let api = match &self.shared {
+            Some(shared) if is_compared => shared,
+            _ => &self.apis[server],
+        };
         let repertoire = &api.repertoires[area];
         let began = Instant::now();
         let mut session = Session {
@@ -301,12 +304,15 @@ impl Campaign<'_> {
         };
         let (index, next) = waiting.iter().enumerate().min_by_key(|(_, finding)| urgency(finding))?;
         let from = if next.known.is_some() { SHRINK_KNOWN_FROM } else { SHRINK_NEW_FROM };
-        self.is_past(from).then(|| waiting.remove(index))
+        if self.is_past(from) { Some(waiting.remove(index)) } else { None }
     }
 
     fn shrink(&self, mut finding: Confirmed, launchers: &mut [Launcher]) {
         let ended = shrink::shrink(&mut finding.case, &mut |smaller| {
-            let evidence = (!self.is_past(1.0)).then(|| smaller.reproduce(&mut launchers[finding.server]))?;
+            if self.is_past(1.0) {
+                return None;
+            }
+            let evidence = smaller.reproduce(&mut launchers[finding.server]);
             Some(evidence.ok().flatten().map(|evidence| finding.evidence = evidence).is_some())
         });
         shrink::drop_unsent(&mut finding.case, &finding.evidence);

@@ -8,8 +8,10 @@ use x509_parser::pem::parse_x509_pem;
 use x509_parser::prelude::X509Certificate;
 
 fn read(text: &str, reader: fn(&X509Certificate) -> Value) -> Option<Value> {
-    let (_, pem) =
-        parse_x509_pem(text.as_bytes()).ok().filter(|_| text.starts_with("-----BEGIN CERTIFICATE-"))?;
+    if !text.starts_with("-----BEGIN CERTIFICATE-") {
+        return None;
+    }
+    let (_, pem) = parse_x509_pem(text.as_bytes()).ok()?;
     Some(reader(&pem.parse_x509().ok()?))
 }
 
@@ -34,9 +36,9 @@ pub fn fields(text: &str) -> Option<Value> {
 pub fn summary(text: &str) -> Option<Value> {
     read(text, |certificate| {
         let mut words = vec![certificate.subject().to_string()];
-        words.extend(
-            (certificate.signature_algorithm.algorithm == OID_PKCS1_RSASSAPSS).then(|| "RSASSA PSS".into()),
-        );
+        if certificate.signature_algorithm.algorithm == OID_PKCS1_RSASSAPSS {
+            words.push("RSASSA PSS".into());
+        }
         words.extend(
             certificate
                 .extensions()

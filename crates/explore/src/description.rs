@@ -138,7 +138,9 @@ impl Field {
                 choices.chain(["alpha", "beta", ""]).map(Value::from).collect()
             }
         };
-        values.extend(self.schema.get("default").filter(|_| !self.is_duration(name)).cloned());
+        if !self.is_duration(name) {
+            values.extend(self.schema.get("default").cloned());
+        }
         values
     }
 }

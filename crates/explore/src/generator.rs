@@ -263,7 +263,7 @@ impl<'a> Generator<'a> {
                 repaired = repaired.with(&field.name, argument);
             }
         }
-        (repaired != *request).then_some(repaired)
+        if repaired != *request { Some(repaired) } else { None }
     }
 
     /// The request without its optional fields, except one.

@@ -25,7 +25,7 @@ pub fn cause(id: &str, server: &Server, vanishes_without: impl FnOnce(&str) -> b
         known.ids.iter().any(|pattern| fits_glob(pattern, id))
             && ReleaseMatcher::new(server, []).find(releases).is_some()
     })?;
-    known.needs_refused.as_deref().is_none_or(vanishes_without).then_some(&known.cause)
+    if known.needs_refused.as_deref().is_none_or(vanishes_without) { Some(&known.cause) } else { None }
 }
 
 #[cfg(test)]

@@ -114,7 +114,9 @@ impl Player {
         let mut headers = vec![("X-Vault-Token", token)];
         headers.extend(request.namespace.map(|namespace| ("X-Vault-Namespace", namespace.to_owned())));
         headers.extend(request.wrap_seconds.map(|seconds| ("X-Vault-Wrap-TTL", seconds.to_string())));
-        headers.extend(request.is_form.then(|| ("Content-Type", "application/x-www-form-urlencoded".into())));
+        if request.is_form {
+            headers.push(("Content-Type", "application/x-www-form-urlencoded".into()));
+        }
         let identity = match &request.certificate {
             Some(reference) => Some(value_of(reference)?),
             None => None,

@@ -152,7 +152,7 @@ fn details(server: &ServerResult) -> Block {
         ]
     });
     let folded = |title: &str, count: usize, body: Block| {
-        (count > 0).then(|| Folded.titled(format!("{title} ({count})"), body))
+        if count > 0 { Some(Folded.titled(format!("{title} ({count})"), body)) } else { None }
     };
     let pairs =
         |rows: Vec<_>| Block::from(Table::new(&[("", Prose), ("", Prose)], rows).layout(Layout::Findings));

@@ -141,7 +141,9 @@ impl ServerResult {
                 doubts.push(format!("The law {} was never checked. Give more time with --for.", law.name()));
             }
         }
-        if let Some(error) = self.errors.first().filter(|_| 10 * self.errors.len() > self.sequences) {
+        if 10 * self.errors.len() > self.sequences
+            && let Some(error) = self.errors.first()
+        {
             doubts.push(format!("{} sequences could not be run: {error}", self.errors.len()));
         }
         doubts.extend(self.unconfirmed.iter().filter_map(|Suspicion { id, status }| match status {

@@ -92,7 +92,7 @@ impl Session<'_> {
         if response.status() == NO_RESPONSE {
             self.generator.avoid_view(&request.operation);
         }
-        (response.status() != NO_RESPONSE).then_some(Exchange { id, request, response })
+        if response.status() != NO_RESPONSE { Some(Exchange { id, request, response }) } else { None }
     }
 
     pub fn send_all(&mut self, requests: impl IntoIterator<Item = Request>) -> Vec<Exchange> {

@@ -37,7 +37,7 @@ pub fn without_refused(case: &Case, paths: &str) -> Option<Case> {
     let rest = with_steps(case, |step| {
         !(case.refused.contains(&step.id) && step.request().is_some_and(is_such_a_write))
     });
-    (rest.steps.len() < case.steps.len()).then_some(rest)
+    if rest.steps.len() < case.steps.len() { Some(rest) } else { None }
 }
 
 /// A request is not sent if the response from which it takes a value lacks that value.

@@ -131,12 +131,16 @@ impl<'t> Parser<'t> {
         let mut is_separated = true;
         loop {
             if self.take('}')? {
-                return has_braces.then_some(Hcl::Block(attributes)).ok_or("this brace closes nothing");
+                return if has_braces {
+                    Ok(Hcl::Block(attributes))
+                } else {
+                    Err("this brace closes nothing")
+                };
             }
             if self.rest.is_empty() {
                 self.line();
                 self.line = opened;
-                let block = (!has_braces).then_some(Hcl::Block(attributes));
+                let block = if has_braces { None } else { Some(Hcl::Block(attributes)) };
                 return block.ok_or("the closing brace of this block is missing");
             }
             if !is_separated {

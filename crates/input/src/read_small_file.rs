@@ -76,9 +76,9 @@ pub fn read_text(path: &Path) -> Result<String, InputError> {
 
 /// A path from the command line, as a message may show it. A secret in the place of a path is not quoted.
 pub fn shown(path: &Path) -> String {
-    match super::kind_of(&path.to_string_lossy()).filter(|_| !path.exists()) {
-        Some(kind) => format!("({kind}, not a path)"),
-        None => path.display().to_string(),
+    match super::kind_of(&path.to_string_lossy()) {
+        Some(kind) if !path.exists() => format!("({kind}, not a path)"),
+        _ => path.display().to_string(),
     }
 }
 

@@ -52,8 +52,11 @@ impl Attribute {
 impl Block<'_> {
     /// Its type in lower case, such as `tcp`. Some stanzas may also give it as an option, which then counts.
     pub fn kind(&self, stanza: &str) -> Option<String> {
-        let option =
-            self.body.get("type").filter(|_| matches!(stanza, "listener" | "audit" | "user_lockout"));
+        let option = if matches!(stanza, "listener" | "audit" | "user_lockout") {
+            self.body.get("type")
+        } else {
+            None
+        };
         let option = option.filter(|value| !value.is_template()).and_then(Hcl::text);
         Some(option.as_ref().or(self.labels.first().map(|label| &label.key))?.to_lowercase())
     }
@@ -127,7 +130,13 @@ impl Hcl {
     /// A scalar as text. An empty one counts as none.
     pub fn text(&self) -> Option<String> {
         match self {
-            Self::Scalar(Value::String(text)) => (!text.is_empty()).then(|| text.clone()),
+            Self::Scalar(Value::String(text)) => {
+                if text.is_empty() {
+                    None
+                } else {
+                    Some(text.clone())
+                }
+            }
             Self::Scalar(Value::Null) | Self::List(_) | Self::Block(_) => None,
             Self::Scalar(other) => Some(other.to_string()),
         }

@@ -50,7 +50,7 @@ fn utf8(bytes: &[u8]) -> Result<String, NotText> {
 
 fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, NotText> {
     let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
-    let text = String::from_utf16(&units).ok().filter(|_| bytes.len().is_multiple_of(2));
+    let text = if bytes.len().is_multiple_of(2) { String::from_utf16(&units).ok() } else { None };
     text.ok_or_else(|| whole("the file has a UTF-16 byte-order mark but is not valid UTF-16"))
 }
 

@@ -54,18 +54,18 @@ fn token_of(text: &str) -> Option<String> {
 /// `VAULT_TOKEN=…`, also after `export`, `set` or `$env:`.
 fn assigned(line: &str) -> Option<&str> {
     let (name, value) = line.split_once('=')?;
-    VARIABLES.iter().any(|variable| name.trim_end().ends_with(variable)).then_some(value)
+    if VARIABLES.iter().any(|variable| name.trim_end().ends_with(variable)) { Some(value) } else { None }
 }
 
 fn labelled(line: &str) -> Option<&str> {
     let (name, value) = line.split_once(':')?;
-    LABELS.contains(&name).then_some(value)
+    if LABELS.contains(&name) { Some(value) } else { None }
 }
 
 /// The text without quotes and a final semicolon, if it can be a token.
 fn one_word(text: &str) -> Option<String> {
     let word = text.trim().trim_end_matches(';').trim_matches(['"', '\'']);
-    (!word.is_empty() && word.chars().all(|c| c.is_ascii_graphic())).then(|| word.to_owned())
+    if !word.is_empty() && word.chars().all(|c| c.is_ascii_graphic()) { Some(word.to_owned()) } else { None }
 }
 
 #[cfg(test)]

@@ -78,12 +78,14 @@ impl Budget {
     /// Runs `work` one level deeper, if the budget allows it.
     pub fn nested<T>(steps: usize, work: impl FnOnce() -> T) -> Option<T> {
         let depth = BUDGET.with_borrow(|budget| budget.depth);
-        (Self::spend(steps) && Self::require(depth < DEPTH_MAX, Limit::Depth)).then(|| {
-            BUDGET.with_borrow_mut(|budget| budget.depth = depth + 1);
-            let result = work();
-            BUDGET.with_borrow_mut(|budget| budget.depth = depth);
-            result
-        })
+        if !Self::spend(steps) || !Self::require(depth < DEPTH_MAX, Limit::Depth) {
+            return None;
+        }
+
+        BUDGET.with_borrow_mut(|budget| budget.depth = depth + 1);
+        let result = work();
+        BUDGET.with_borrow_mut(|budget| budget.depth = depth);
+        Some(result)
     }
 
     /// Runs `work`, unless it is already running for the same subject.

@@ -30,13 +30,16 @@ pub(crate) fn recognise(source: &Source) -> Option<Result<Client>> {
         Ok(file) => {
             let has = |key| file.get(key).is_some_and(Hcl::is_block);
             let listens = (has("api_proxy") || has("cache")) && has("listener") && !has("storage");
-            (has("auto_auth") || listens).then(|| read(source, &Options(file)))
+            if has("auto_auth") || listens { Some(read(source, &Options(file))) } else { None }
         }
         Err(error) => {
             let is_hcl = source.file.to_string_lossy().contains(".hcl");
             let message = format!("{}: {}; check it with `vault agent`", source.place(error.line), error.why);
-            (is_hcl && source.text.lines().any(|line| line.starts_with("auto_auth")))
-                .then(|| Err(message.into()))
+            if is_hcl && source.text.lines().any(|line| line.starts_with("auto_auth")) {
+                Some(Err(message.into()))
+            } else {
+                None
+            }
         }
     }
 }
@@ -125,9 +128,18 @@ impl Options {
     /// The line of the option, or that of the file's path, because removing is the default.
     pub fn removes_secret_id(&self) -> Option<usize> {
         let option = |key| self.of_method(&["config", key]);
-        let file = option("secret_id_file_path").filter(|_| !self.has_wrapped_secret_id())?;
+        if self.has_wrapped_secret_id() {
+            return None;
+        }
+        let file = option("secret_id_file_path")?;
         match option("remove_secret_id_file_after_reading") {
-            Some(option) => (option.value.flag() == Some(true)).then_some(option.line),
+            Some(option) => {
+                if option.value.flag() == Some(true) {
+                    Some(option.line)
+                } else {
+                    None
+                }
+            }
             None => Some(file.line),
         }
     }
@@ -156,8 +168,10 @@ impl Options {
     /// The sum of its failed reads and of the pauses between them, and the line of `exit_on_retry_failure`.
     /// The outage counts from the first read that fails.
     pub fn gives_up_after(&self) -> Option<(Span, usize)> {
-        let option =
-            self.enabled(&["template_config", "exit_on_retry_failure"]).filter(|_| self.has_templates())?;
+        if !self.has_templates() {
+            return None;
+        }
+        let option = self.enabled(&["template_config", "exit_on_retry_failure"])?;
         let given = self
             .get(&["vault", "retry", "num_retries"])
             .and_then(|option| option.value.text()?.parse::<f64>().ok());

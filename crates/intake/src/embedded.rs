@@ -41,7 +41,7 @@ pub fn embedded(source: &Source) -> Vec<Source> {
 fn heredoc_word(line: &str) -> Option<&str> {
     let after = line.split_once("<<")?.1.trim_start_matches(['-', '~', ' ', '\'', '"', '\\']);
     let word = after.split(|c: char| !c.is_ascii_alphanumeric() && c != '_').next()?;
-    word.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_').then_some(word)
+    if word.starts_with(|c: char| c.is_ascii_alphabetic() || c == '_') { Some(word) } else { None }
 }
 
 fn opens_block_scalar(line: &str) -> bool {

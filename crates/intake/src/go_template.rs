@@ -93,7 +93,8 @@ fn open(action: &str, is_skipped: bool, scope: Scope, blocks: &mut Vec<Block>) -
     let value = scope.inside(blocks).pipeline(condition);
     let value = value.filter(|value| matches!(keyword, "if" | "with") || !is_true(value));
     let is_shown = value.as_ref().is_none_or(is_true);
-    let dot = (keyword != "if").then(|| value.clone().unwrap_or_else(|| scope.text(ELLIPSIS)));
+    let dot =
+        if keyword != "if" { Some(value.clone().unwrap_or_else(|| scope.text(ELLIPSIS))) } else { None };
     let is_loop = keyword == "range";
     blocks.push(Block { is_shown, was_shown: is_shown, is_loop, dot });
     value.is_some() || is_loop && scope.chart.is_some()
@@ -175,12 +176,17 @@ impl<'n> Scope<'n> {
         for key in path.split('.') {
             let Some(child) = node.get(key) else {
                 let has_default = self.chart.is_some_and(|chart| chart.sections.contains(&section));
-                return (node.as_text().is_none() && !has_default).then(|| Node::null(&self.root.place));
+                return if node.as_text().is_none() && !has_default {
+                    Some(Node::null(&self.root.place))
+                } else {
+                    None
+                };
             };
             node = child;
         }
         // Helm reads `yes` and `off` as switches.
-        let flag = values.flag(path).filter(|_| node.as_source().is_some_and(|source| !source.is_quoted));
+        let flag =
+            if node.as_source().is_some_and(|source| !source.is_quoted) { values.flag(path) } else { None };
         Some(flag.map_or_else(|| node.clone(), |flag| self.text(flag))).filter(is_known)
     }
 

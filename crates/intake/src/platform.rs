@@ -48,7 +48,10 @@ pub fn sighting(meanings: &[Meaning], key: &str, value: &str, place: &Place) -> 
 /// One entry for each of the arguments that is set.
 pub fn of_arguments(meanings: &[Meaning], arguments: &Value, paths: &str) -> Vec<Option<Sighting>> {
     let read = |path: &str, value: Value| {
-        let text = value.text().filter(|_| value.any_doubt().is_none())?;
+        if value.any_doubt().is_some() {
+            return None;
+        }
+        let text = value.text()?;
         sighting(meanings, path.rsplit('.').next()?, &text, value.place.as_deref()?)
     };
     paths

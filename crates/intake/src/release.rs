@@ -110,6 +110,6 @@ fn release_in(line: &str) -> Option<Release> {
         };
         // After `vault:`, a port may stand where a tag does.
         let text = if follows_at_once { after.split([' ', '/']).next()? } else { after };
-        of_text(product, text).filter(|_| is_whole_word && follows)
+        if is_whole_word && follows { of_text(product, text) } else { None }
     })
 }

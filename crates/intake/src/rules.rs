@@ -223,7 +223,9 @@ fn written(rule: &RawRule) -> String {
     let labels =
         rule.labels.iter().flatten().filter(|(name, _)| rule.record.is_some() || *name == "severity");
     let labels: BTreeMap<_, _> = labels.filter(|(_, value)| value.is_some()).collect();
-    lines.extend((!labels.is_empty()).then(|| format!("labels: {}", json!(labels))));
+    if !labels.is_empty() {
+        lines.push(format!("labels: {}", json!(labels)));
+    }
     format!("      - {}\n", lines.join("\n        "))
 }
 
@@ -265,7 +267,7 @@ fn wanted_labels(selector: &Selector) -> Vec<(String, String)> {
         let name = name.trim_matches(|c: char| c == ',' || c.is_whitespace());
         let value = if operator.trim() == "~" { example_of(pair[1])? } else { pair[1].to_owned() };
         let is_wanted = is_in(TARGET_LABELS, name) && !value.is_empty();
-        is_wanted.then(|| (name.to_owned(), value))
+        if is_wanted { Some((name.to_owned(), value)) } else { None }
     };
     parts.chunks_exact(2).filter_map(label).collect()
 }
@@ -277,7 +279,7 @@ fn example_of(pattern: &str) -> Option<String> {
     let branch = whole.split('|').find(|branch| names_the_server(branch)).or(whole.split('|').next())?;
     let text = if branch == ".*" || branch == ".+" { "vault" } else { branch };
     let text = text.replace(".*", "").replace(".+", "0").replace("[0-9]+", "0").replace("[0-9]", "0");
-    text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c)).then_some(text)
+    if text.chars().all(|c| c.is_ascii_alphanumeric() || "-_./".contains(c)) { Some(text) } else { None }
 }
 
 #[cfg(test)]

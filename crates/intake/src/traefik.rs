@@ -44,7 +44,10 @@ pub(crate) fn route_of_file(source: &Source) -> Option<(Vec<String>, Placed<Rout
     };
     let urls = options.urls(service);
     // With such a name, DNS chooses the node.
-    let route = options.route(service).filter(|_| !urls.iter().any(|url| Address::of(url).is_a_service()))?;
+    if urls.iter().any(|url| Address::of(url).is_a_service()) {
+        return None;
+    }
+    let route = options.route(service)?;
     Some((urls, route))
 }
 
@@ -52,8 +55,11 @@ pub(crate) fn route_of_file(source: &Source) -> Option<(Vec<String>, Placed<Rout
 pub(crate) fn route_of_labels(labels: &[Placed<String>]) -> Fact<Route> {
     let options = Options::of_labels(labels);
     let is_off = options.0.iter().any(|(key, option)| key == "enable" && option.value != "true");
-    let router =
-        options.0.iter().find(|(key, _)| key == "enable" || key.contains(".routers.")).filter(|_| !is_off);
+    let router = if is_off {
+        None
+    } else {
+        options.0.iter().find(|(key, _)| key == "enable" || key.contains(".routers."))
+    };
     let Some((_, Placed { place, .. })) = router else { return Fact::Unknown };
     let unchecked = Fact::Read(Route::Balanced { name: "Traefik".into(), check: None }, place.clone());
     match options.services().into_iter().collect::<Vec<_>>()[..] {

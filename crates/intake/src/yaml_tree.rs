@@ -119,7 +119,7 @@ impl Builder<'_> {
             let lines = self.lines.get(start.checked_sub(1)?..)?;
             let indent = lines.get(skipped)?.strip_suffix(first)?.len();
             let is_same = |(line, wanted): (&&str, &str)| line.get(indent..).unwrap_or_default() == wanted;
-            lines.iter().zip(text.lines()).all(is_same).then_some((start, indent))
+            if lines.iter().zip(text.lines()).all(is_same) { Some((start, indent)) } else { None }
         })
     }
 }
@@ -166,7 +166,7 @@ fn steps(path: &str) -> Option<Vec<Step>> {
             _ => key.push(character),
         }
     }
-    (key.is_empty() && (1..=DEPTH_MAX).contains(&steps.len())).then_some(steps)
+    if key.is_empty() && (1..=DEPTH_MAX).contains(&steps.len()) { Some(steps) } else { None }
 }
 
 impl Node {

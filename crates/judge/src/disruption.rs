@@ -49,11 +49,11 @@ impl Meter<'_> {
         let row = result.load.iter().find(|row| row.operation == operation && row.route == route)?;
         let series = charts.series.iter().find(|series| series.name == row.name)?;
         let pauses = result.outages.iter().filter(|it| it.operation == operation && it.route == route);
-        let pauses = pauses.filter(|_| !self.expects_pauses);
+        let pauses: Vec<_> = if self.expects_pauses { Vec::new() } else { pauses.collect() };
         let causes_ms = result.faults.iter().flat_map(|it| [Some(it.requested_ms), it.healed_ms]).flatten();
         let causes_ms: Vec<_> = causes_ms.chain(self.heal_ms).collect();
         let seconds: Vec<_> = series.seconds.iter().filter(|it| it.start_ms + 1e3 > self.fault_ms).collect();
-        Some(disruption(&seconds, &pauses.collect::<Vec<_>>(), &causes_ms, self.heal_ms))
+        Some(disruption(&seconds, &pauses, &causes_ms, self.heal_ms))
     }
 }
 

@@ -64,7 +64,11 @@ impl Inputs {
     }
 
     fn in_pod(&self, name: &str) -> Option<PathBuf> {
-        self.files.iter().any(|(known, _)| *known == name).then(|| Path::new(HOME).join(name))
+        if self.files.iter().any(|(known, _)| *known == name) {
+            Some(Path::new(HOME).join(name))
+        } else {
+            None
+        }
     }
 
     pub fn ca_cert(&self) -> Option<PathBuf> {
@@ -278,6 +282,8 @@ fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<
     }
     let mut words = command_line::words("run", &inside).map_err(setup_failed)?;
     words.extend(verbosity_flag().map(str::to_owned));
-    words.extend(vaultquake_driver::frontend::output().shows_all_rows.then(|| "--all-rows".to_owned()));
+    if vaultquake_driver::frontend::output().shows_all_rows {
+        words.push("--all-rows".to_owned());
+    }
     Ok(words)
 }

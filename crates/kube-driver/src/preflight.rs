@@ -76,7 +76,11 @@ pub enum Obstacle {
 impl Verification {
     /// The content of the file of trusted certificates, unless the user has named one.
     pub fn ca_pem(&self) -> Option<String> {
-        (!self.trusted.is_empty()).then(|| self.trusted.iter().map(|(_, pem)| pem.as_str()).collect())
+        if self.trusted.is_empty() {
+            None
+        } else {
+            Some(self.trusted.iter().map(|(_, pem)| pem.as_str()).collect())
+        }
     }
 
     pub fn can_verify_services(&self) -> bool {
@@ -151,8 +155,11 @@ fn first_covered<'c>(
     let domains =
         || certificates.iter().copied().flatten().filter_map(|name| Some(name.rsplit_once(".svc.")?.1));
     let with_domains = |name: &String| {
-        let longer = domains().filter(|_| name.ends_with(".svc")).map(|domain| format!("{name}.{domain}"));
-        [vec![name.clone()], longer.collect()].concat()
+        let mut names = vec![name.clone()];
+        if name.ends_with(".svc") {
+            names.extend(domains().map(|domain| format!("{name}.{domain}")));
+        }
+        names
     };
     candidates
         .into_iter()

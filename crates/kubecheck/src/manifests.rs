@@ -64,7 +64,8 @@ pub fn parse(document: &str, first_line: usize) -> Result<Value> {
     options.legacy_octal_numbers = true;
     options.duplicate_keys = DuplicateKeyPolicy::LastWins;
     if let Some(budget) = &mut options.budget {
-        (budget.max_nodes, budget.max_events) = (20_000_000, 40_000_000);
+        budget.max_nodes = 20_000_000;
+        budget.max_events = 40_000_000;
     }
     serde_json::from_str(document)
         .or_else(|_| serde_saphyr::from_str_with_options(document, options))
@@ -79,7 +80,13 @@ fn add(mut document: Value, origin: &Origin, found: &mut Vec<(Origin, Value)>) {
     let items = match &mut document {
         Value::Null => return,
         Value::Array(items) => Some(items),
-        other => other.get_mut("items").and_then(Value::as_array_mut).filter(|_| kind.ends_with("List")),
+        other => {
+            if kind.ends_with("List") {
+                other.get_mut("items").and_then(Value::as_array_mut)
+            } else {
+                None
+            }
+        }
     };
     let Some(items) = items else {
         tidy(&mut document);

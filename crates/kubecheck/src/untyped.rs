@@ -20,7 +20,10 @@ pub fn typed<K: Resource + DeserializeOwned>(mut object: Value, left_out: &mut V
             Ok(typed) => return Some(typed),
             Err(error) => error.path().iter().map(step).collect(),
         };
-        let Some(field) = object.pointer_mut(&pointer).filter(|_| !pointer.is_empty()) else { break };
+        if pointer.is_empty() {
+            break;
+        }
+        let Some(field) = object.pointer_mut(&pointer) else { break };
         *field = other_reading(field).filter(|_| pointer != last_pointer).unwrap_or_default();
         if field.is_null() {
             left_out.push(pointer.clone());

@@ -111,7 +111,7 @@ impl<K: Kind> Handle<K> {
 
     /// An empty selector selects all objects.
     pub async fn list(&self, label_selector: &str) -> Result<Vec<K>> {
-        let label_selector = (!label_selector.is_empty()).then(|| label_selector.to_owned());
+        let label_selector = if label_selector.is_empty() { None } else { Some(label_selector.to_owned()) };
         self.list_with(&ListParams { label_selector, ..ListParams::default() }).await
     }
 
@@ -189,7 +189,7 @@ impl KubeApi {
         };
         config.proxy_url = None;
         // A pod reaches its own API server directly.
-        let variable = |name: &str| std::env::var(name).ok().filter(|_| context.is_some());
+        let variable = |name: &str| if context.is_some() { std::env::var(name).ok() } else { None };
         let client = match NamedProxy::to(&config.cluster_url, of_kubeconfig, &variable) {
             None => kube::Client::try_from(config).map_err(|error| KubeError::Config(error.into()))?,
             Some(proxy) => {
@@ -334,7 +334,8 @@ impl KubeApi {
             return Err(broken.map_or("the connection ended early".to_owned(), |error| error.to_string()));
         };
         let is_success = status.status.as_deref() == Some("Success");
-        let failed = (!is_success).then(|| status.message.unwrap_or_else(|| "it failed".to_owned()));
+        let failed =
+            if is_success { None } else { Some(status.message.unwrap_or_else(|| "it failed".to_owned())) };
         Ok(ExecOutput { stdout: out, stderr, failed })
     }
 

@@ -34,7 +34,7 @@ impl NamedProxy {
             return Some(Self { setting: IN_KUBECONFIG, url, way_around: format!("remove {IN_KUBECONFIG}") });
         }
         let is_for_servers = |name: &str| name.starts_with("VAULT_") || name.starts_with("BAO_");
-        let settings = ProxySettings::read(&|name| variable(name).filter(|_| !is_for_servers(name)));
+        let settings = ProxySettings::read(&|name| if is_for_servers(name) { None } else { variable(name) });
         let (host, port) = host_and_port(server);
         let host = host.trim_matches(['[', ']']);
         let (setting, url) = settings.chosen(server.scheme_str() != Some("http"), host, port)?.clone();

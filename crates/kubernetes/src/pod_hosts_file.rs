@@ -15,7 +15,7 @@ fn lines(pods: &[Pod], namespace: &str) -> String {
         let host = spec.hostname.as_ref()?;
         let service = spec.subdomain.as_ref()?;
         let has_ended = matches!(status.phase.as_deref(), Some("Failed" | "Succeeded"));
-        (!has_ended).then(|| format!("{address} {host}.{service}.{namespace}.svc\n"))
+        if has_ended { None } else { Some(format!("{address} {host}.{service}.{namespace}.svc\n")) }
     };
     pods.iter().filter_map(line).collect()
 }

@@ -94,7 +94,7 @@ fn rule(group: &str, resources: &[&str], verbs: &[&str], names: &[String]) -> Po
         api_groups: Some(vec![group.to_owned()]),
         resources: Some(owned(resources)),
         verbs: owned(verbs),
-        resource_names: (!names.is_empty()).then(|| names.to_vec()),
+        resource_names: if names.is_empty() { None } else { Some(names.to_vec()) },
         non_resource_urls: None,
     }
 }
@@ -259,11 +259,10 @@ fn named(name: &str, namespace: Option<&str>) -> ObjectMeta {
 }
 
 fn for_the_cluster(name: &str, rules: Rules) -> Option<ClusterRole> {
-    (!rules.is_empty()).then(|| ClusterRole {
-        metadata: named(name, None),
-        rules: Some(rules),
-        aggregation_rule: None,
-    })
+    if rules.is_empty() {
+        return None;
+    }
+    Some(ClusterRole { metadata: named(name, None), rules: Some(rules), aggregation_rule: None })
 }
 
 pub fn pod_rights(scope: &Scope, actions: &BTreeSet<ApiAction>) -> PodRights {

@@ -145,7 +145,7 @@ fn request_of(response: &RawResponse) -> Option<Box<str>> {
         // Without this check a JSON list would be read as the fields in their order.
         None => return None,
     };
-    (!id.is_empty()).then(|| Box::from(&*id))
+    if id.is_empty() { None } else { Some(Box::from(&*id)) }
 }
 
 /// The first field of the body, if it is the id. Servers write the id first, so the rest need not be parsed.

@@ -72,7 +72,8 @@ impl Leases {
     pub fn prolong(&self, id: &str, ttl: Duration) {
         let mut held = self.held.lock().unwrap();
         if let Some(lease) = held.iter_mut().find(|lease| lease.id == id) {
-            (lease.since, lease.ttl) = (Instant::now(), ttl);
+            lease.since = Instant::now();
+            lease.ttl = ttl;
         }
     }
 

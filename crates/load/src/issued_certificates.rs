@@ -46,7 +46,8 @@ impl Certificates {
 
     pub fn keep(&self, serial: &str, der: Vec<u8>) {
         let State { issued, taken, journal, .. } = &mut *self.state.lock().unwrap();
-        if let Some(journal) = journal.as_ref().filter(|_| issued.len() >= IN_MEMORY)
+        if issued.len() >= IN_MEMORY
+            && let Some(journal) = journal.as_ref()
             && let Some(oldest) = issued.pop_front()
         {
             journal.write(oldest.event());

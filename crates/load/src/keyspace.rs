@@ -229,7 +229,7 @@ impl Keyspace {
         let start = format!("{}-", self.canary);
         let whole = |(at, _)| {
             let value: &str = text.get(at..at + start.len() + RANDOM_DIGITS)?;
-            value[start.len()..].bytes().all(|byte| byte.is_ascii_hexdigit()).then_some(value)
+            if value[start.len()..].bytes().all(|byte| byte.is_ascii_hexdigit()) { Some(value) } else { None }
         };
         let mut values = text.match_indices(&start).filter_map(whole).peekable();
         values.peek().is_some() && !values.any(is_own)

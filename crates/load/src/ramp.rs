@@ -122,7 +122,8 @@ impl StageMeter {
         let error_share = state.error_share();
         let piles_up = in_flight as f64 > rate.0;
         if !piles_up && state.keeps(self.objective_us) {
-            (state.held, state.missed) = (Some(rate), 0);
+            state.held = Some(rate);
+            state.missed = 0;
             return Next::AsPlanned;
         }
         state.missed += 1;
@@ -143,7 +144,8 @@ impl StageMeter {
         if between.is_empty() || state.looks_closely {
             return Next::End(broken);
         }
-        (state.looks_closely, state.missed) = (true, 0);
+        state.looks_closely = true;
+        state.missed = 0;
         Next::Closely(between)
     }
 }

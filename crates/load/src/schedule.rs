@@ -69,7 +69,7 @@ impl Schedule {
     /// The share of the runner with this number, counted from 1. They take turns, so that they send no
     /// bursts.
     pub fn share(self, number: u8, runners: u8) -> Self {
-        let first = self.stages.first().filter(|_| number > 1);
+        let first = if number > 1 { self.stages.first() } else { None };
         let next = first.map_or(0.0, |(rate, _)| f64::from(number - 1) / rate.0);
         Self { runners, next: Duration::from_secs_f64(next), ..self }
     }

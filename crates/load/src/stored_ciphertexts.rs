@@ -43,7 +43,8 @@ impl Ciphertexts {
 
     pub fn keep(&self, text: &str, digest: &str) -> u32 {
         let Kept { count, newest, older } = &mut *self.kept.lock().unwrap();
-        if let Some((_, file)) = older.as_mut().filter(|_| newest.len() >= IN_MEMORY)
+        if newest.len() >= IN_MEMORY
+            && let Some((_, file)) = older.as_mut()
             && let Some(Ciphertext { number, text, digest }) = newest.pop_front().as_deref()
         {
             // One that is lost is not decrypted at the end, and the verdict says so.

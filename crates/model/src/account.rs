@@ -39,9 +39,10 @@ impl Account {
     /// What a headline must say, such as `2 of 7 outages are undecided`. `None` if everything was decided.
     pub fn undecided_clause(self, noun: &str) -> Option<String> {
         let verb = if self.undecided == 1 { "is" } else { "are" };
-        (self.undecided > 0).then(|| {
-            format!("{} of {} {verb} undecided", thousands(self.undecided), counted(self.total(), noun))
-        })
+        if self.undecided == 0 {
+            return None;
+        }
+        Some(format!("{} of {} {verb} undecided", thousands(self.undecided), counted(self.total(), noun)))
     }
 }
 

@@ -63,11 +63,14 @@ impl<'s> ReleaseMatcher<'s> {
         } else if let Some(older) = predecessor.as_ref().filter(|older| names(older, "")) {
             Some((ReleaseMatch::Inherited, older.version.clone()))
         } else {
-            let own = Version::parse(&server.version).filter(|_| versions.contains(&AND_EARLIER))?;
+            if !versions.contains(&AND_EARLIER) {
+                return None;
+            }
+            let own = Version::parse(&server.version)?;
             let seen = versions.iter().filter_map(|name| Some((Version::parse(name)?, *name)));
             let (_, next) = seen.filter(|(release, _)| *release > own).min()?;
             let mut fixes = versions.iter().filter_map(|name| Version::parse(name.strip_prefix(FIXED_IN)?));
-            fixes.all(|fix| fix > own).then(|| (ReleaseMatch::Earlier, next.to_owned()))
+            if fixes.all(|fix| fix > own) { Some((ReleaseMatch::Earlier, next.to_owned())) } else { None }
         }
     }
 }
@@ -95,8 +98,11 @@ impl Server {
         let releases = versions.iter().filter_map(|version| Some((Version::parse(version)?, *version)));
         let (before, after): (Vec<_>, Vec<_>) = releases.partition(|(release, _)| *release <= own);
         let (newest, version) = before.into_iter().max()?;
-        (after.is_empty() || newest.series() == own.series())
-            .then(|| Server { product: self.product.clone(), version: version.to_owned() })
+        if after.is_empty() || newest.series() == own.series() {
+            Some(Server { product: self.product.clone(), version: version.to_owned() })
+        } else {
+            None
+        }
     }
 }
 

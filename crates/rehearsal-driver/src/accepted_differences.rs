@@ -29,7 +29,7 @@ pub fn proposal(report: &RehearsalReport) -> Option<String> {
          {PROPOSED_MAX} are\n# proposed. `*` stands for any characters, and `policy: NAME` for all requests \
          under that policy.\naccept:\n"
     );
-    (!entries.is_empty()).then(|| head + &entries)
+    if entries.is_empty() { None } else { Some(head + &entries) }
 }
 
 /// The same for a calendar.
@@ -48,5 +48,5 @@ pub fn calendar_proposal(calendar: &Calendar) -> Option<String> {
         "# Keep the entries that you accept, give each a reason, and pass the file with --accept. At most \
          {PROPOSED_MAX} are\n# proposed. `*` stands for any characters.\naccept:\n"
     );
-    (!all.is_empty()).then(|| head + &entries.collect::<String>())
+    if all.is_empty() { None } else { Some(head + &entries.collect::<String>()) }
 }

@@ -75,10 +75,11 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         let to = options.to.as_ref().filter(|_| !needs_data).ok_or_else(|| usage(NO_SNAPSHOT))?;
         return super::without_snapshot::rehearse(options, &sources, to, rehearsal, (seed, command));
     };
-    let drill = options
-        .restore
-        .then(|| plan_drill(options, &files, sources.rto_and_rpo(), &audit_logs))
-        .transpose()?;
+    let drill = if options.restore {
+        Some(plan_drill(options, &files, sources.rto_and_rpo(), &audit_logs)?)
+    } else {
+        None
+    };
     let snapshot = match &drill {
         Some(drill) if drill.backups.contents().is_none() => {
             let server = sources.describe(None, None)?.spec.server.or(options.from.clone());
@@ -88,7 +89,7 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         None => files.snapshot.clone(),
     };
     let store =
-        options.migrate.then(|| storage_migration::read_store(options, &files.snapshot)).transpose()?;
+        if options.migrate { Some(storage_migration::read_store(options, &files.snapshot)?) } else { None };
     let old_storage = store.as_ref().map(|store| store.kind);
     let opened = CheckedSnapshot::check(&SnapshotOptions { snapshot, ..files }, store, &options.out)?;
     let twin = sources.describe(Some(&opened.seen), None)?;

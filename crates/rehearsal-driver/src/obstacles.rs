@@ -40,14 +40,16 @@ pub(super) fn downgrade(from: &Server, to: &Server) -> Option<Obstacle> {
         "{} is older than {}, and no vendor allows a failover to an older version.",
         to.version, from.version
     );
-    (from.product == to.product && numbers(&to.version)? < numbers(&from.version)?).then(|| {
-        obstacle(
+    if from.product == to.product && numbers(&to.version)? < numbers(&from.version)? {
+        Some(obstacle(
             "downgrade",
             Fail,
             what,
             "Go back by a snapshot from before the upgrade, as the plan of that upgrade says.",
-        )
-    })
+        ))
+    } else {
+        None
+    }
 }
 
 /// Rewritten files always get the option, so their servers cannot show that it is missing.
@@ -59,9 +61,10 @@ pub(super) fn lacking_mlock(config: &ServerConfig, from: &Server, to: &Server) -
         "Your files lack `{OPTION}`, without which Vault {} does not start. The rehearsal added it.",
         to.version
     );
-    (needs_it(to) && !needs_it(from) && !has_it).then(|| {
-        obstacle(OPTION, Inconclusive, what, "Add `disable_mlock = true` to the files of every node.")
-    })
+    if !needs_it(to) || needs_it(from) || has_it {
+        return None;
+    }
+    Some(obstacle(OPTION, Inconclusive, what, "Add `disable_mlock = true` to the files of every node."))
 }
 
 fn numbers(version: &str) -> Option<[u64; 3]> {

@@ -214,7 +214,9 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     for (kind, table) in [ResourceKind::Mount, ResourceKind::Auth].into_iter().zip(&today.mount_tables) {
         let rehearsed = sheet.things.iter().filter(|row| row.kind == kind && row.before != Seen::Missing);
         let rehearsed: BTreeSet<_> = rehearsed.map(|row| &*row.path).collect();
-        found.extend(table.is_null().then(|| unread(&format!("{}s", kind.words()))));
+        if table.is_null() {
+            found.push(unread(&format!("{}s", kind.words())));
+        }
         let paths = table.as_object().into_iter().flatten().map(|(path, _)| path.trim_end_matches('/'));
         for name in paths
             .filter(|path| !rehearsed.contains(path) && !built_in(kind).contains(path))
@@ -259,7 +261,8 @@ mod tests {
     fn only_what_has_changed_since_the_rehearsal_differs() {
         let sheet = vaultquake_rehearsal::verdict::judge(&vaultquake_model::testing::copy_facts(), false);
         let mut record = Record::parse("sound.yaml".as_ref(), Record::EXAMPLE).unwrap();
-        (record.version, record.seal) = (Some(sheet.from.version.clone()), Some("transit".into()));
+        record.version = Some(sheet.from.version.clone());
+        record.seal = Some("transit".into());
         let mut plan = UpgradePlan::default();
         plan.procedure.cluster_id = Some("one".into());
         let node =

@@ -36,7 +36,9 @@ fn enter_and_wait(sweep: Option<&Path>) -> Result<Exit> {
     let mut command = Command::new(exe);
     command.args(["sandbox", "--inside"]).args(verbosity_flag());
     let status = enter(command)?;
-    if let Some(folder) = sweep.filter(|_| status.code() == Some(ABANDONED)) {
+    if let Some(folder) = sweep
+        && status.code() == Some(ABANDONED)
+    {
         remove_copy(&RunFolder::at(folder))
             .context("parts of the copied cluster are left; run `vaultquake clean`")?;
         return Ok(Exit::Interrupted);

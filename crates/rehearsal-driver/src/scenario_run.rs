@@ -72,8 +72,8 @@ impl SnapshotSandbox for CheckedSnapshot {
             return Err(RunError::SetUp("the sandbox runs servers as processes only".to_owned()));
         };
         let to = request.upgraded_to.zip(upgrade_to).map(|(server, binary)| Installed { server, binary });
-        let postgres = postgres.filter(|_| scenario.uses_a_database());
-        let prometheus = prometheus.filter(|_| scenario.alerts.is_some());
+        let postgres = if scenario.uses_a_database() { postgres } else { None };
+        let prometheus = if scenario.alerts.is_some() { prometheus } else { None };
         let from = Installed { server, binary };
         let run =
             RunPlan { from, scenario, to, known_findings, seed, overrides, command, postgres, prometheus };

@@ -71,7 +71,7 @@ pub(super) fn conclude(
     let (facts, seen) = assemble(failure);
     let mut sheet = judge_rehearsal(&facts, &seen, &rehearsal.accepted, rehearsal.hide_paths);
     sheet.plan.iter_mut().for_each(|plan| write_instructions(plan, &sheet.copy));
-    sheet.twin = scenario.deployment.provenance.clone().filter(|_| !rehearsal.hide_paths);
+    sheet.twin = if rehearsal.hide_paths { None } else { scenario.deployment.provenance.clone() };
     write_sheet(&sheet, folder, &rehearsal.out)?;
     if folder.result_json().exists() {
         // Its reports take the verdict of the sheet.

@@ -57,14 +57,17 @@ impl Upgrade<'_> {
             of_config.iter().for_each(|line| self.terminal.line(line));
             placed.overrides.extend(of_config);
             rehearsal.cluster = Some(self.cluster(&placed.scenario));
-            let rewritten = self.twin.spec.config.as_ref().filter(|_| !has_hosts);
+            let rewritten = if has_hosts { None } else { self.twin.spec.config.as_ref() };
             rehearsal.obstacles.extend(
                 rewritten
                     .and_then(|config| lacking_mlock(config, &run.from.server, &run.last_server().server)),
             );
             let (exit, folder) = launch(placed, rehearsal.clone())?;
             let fallback = FileRecords::read(&folder).fallback(&run.scenario);
-            let Some(scenario) = fallback.filter(|_| has_hosts && exit == Exit::Trouble) else {
+            if !has_hosts || exit != Exit::Trouble {
+                return Ok(exit);
+            }
+            let Some(scenario) = fallback else {
                 return Ok(exit);
             };
             let _ = std::fs::remove_dir_all(folder.root());
@@ -131,7 +134,8 @@ impl Upgrade<'_> {
             };
             let own =
                 [in_order].into_iter().chain(&next.hosts).find(|it| key(it) == key(host)).unwrap_or(in_order);
-            (host.next_config, host.next_environment) = (own.config.clone(), Some(own.environment.clone()));
+            host.next_config = own.config.clone();
+            host.next_environment = Some(own.environment.clone());
         }
         let mut of_copy = scenario.clone();
         of_copy.deployment.config = next.config;

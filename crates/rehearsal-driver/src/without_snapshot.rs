@@ -78,8 +78,10 @@ fn upgrade(
         bail!("this is a bug in Vaultquake: {leak}; remove that file");
     }
     print_json(&sheet);
-    for stores in ["nodes", "hosts"].into_iter().filter(|_| !rehearsal.keeps_copy) {
-        let _ = std::fs::remove_dir_all(folder.private().join(stores));
+    if !rehearsal.keeps_copy {
+        for stores in ["nodes", "hosts"].into_iter() {
+            let _ = std::fs::remove_dir_all(folder.private().join(stores));
+        }
     }
     Ok((exit, folder))
 }

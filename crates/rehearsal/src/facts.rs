@@ -42,7 +42,9 @@ pub fn assemble(
     facts.control = facts.control.or(sides.control);
     facts.after = facts.after.or(sides.after);
     facts.took_ms = took.as_secs_f64() * 1e3;
-    facts.kept.extend(rehearsal.keeps_copy.then(|| kept(folder)));
+    if rehearsal.keeps_copy {
+        facts.kept.push(kept(folder));
+    }
     seen.replaced_seal = job.rewrapped.as_ref().map(|keys| keys.seal.clone());
     seen.kms_opening = copied.kms_opening();
     add_sources(&mut seen, &job.run, rehearsal);
@@ -111,10 +113,17 @@ fn add_run(
     let lasting = steps.filter(|step| undone.iter().all(|fault| fault.id != step.fault));
     facts.steps.extend(lasting.map(|step| copy_step(step, &facts.to.version, saved, copied, *zero)));
     let is_unsafe = read.different > 0 || gravest_violation(result).is_some();
-    facts.load = (facts.control.is_some() || copied.is_none() || is_unsafe).then(|| load(result, read));
+    facts.load = if facts.control.is_some() || copied.is_none() || is_unsafe {
+        Some(load(result, read))
+    } else {
+        None
+    };
     seen.excuses_of_run.clone_from(&result.excuses);
     let is_of_old_version = saved.is_some_and(|run| fails_by_old_defects(result, run));
-    if let Some(load) = facts.load.as_mut().filter(|_| is_of_old_version && read.different == 0) {
+    if is_of_old_version
+        && read.different == 0
+        && let Some(load) = &mut facts.load
+    {
         load.verdict = Verdict::Inconclusive;
         load.said = format!("The old version had this defect before the upgrade began: {}", load.said);
     }
@@ -222,7 +231,7 @@ fn active_after(run: &SavedRun, from_ms: f64) -> Option<f64> {
         }
         was_led = is_led;
     }
-    was_led.then_some(0.0)
+    if was_led { Some(0.0) } else { None }
 }
 
 /// Whether the run fails only by defects, such as a panic, that servers logged before any was upgraded.

@@ -131,13 +131,14 @@ pub fn memory(bytes: u64) -> Result<()> {
 pub fn other_version(seen: &SnapshotSeen, from: &str, option: &str) -> Option<String> {
     // Servers leave out what follows the number of a development build.
     let is_known = seen.versions.is_empty() || seen.versions.iter().any(|version| from.starts_with(version));
-    (!is_known).then(|| {
-        format!(
-            "the cluster of this snapshot has run {}, and {option} names {from}: use the version that it \
+    if is_known {
+        return None;
+    }
+    Some(format!(
+        "the cluster of this snapshot has run {}, and {option} names {from}: use the version that it \
              runs now",
-            seen.versions.join(", ")
-        )
-    })
+        seen.versions.join(", ")
+    ))
 }
 
 #[cfg(test)]

@@ -59,7 +59,8 @@ pub fn incident_table(result: &RunResult, most: usize) -> Table {
 pub fn headline(result: &RunResult) -> Option<String> {
     let account: vaultquake_model::Account = incidents(result).iter().map(|row| row.verdict).collect();
     let all = number_format::counted(account.total(), "incident");
-    let missed = (account.harmful > 0).then(|| format!("alerts missed {} of {all}", account.harmful));
+    let missed =
+        if account.harmful > 0 { Some(format!("alerts missed {} of {all}", account.harmful)) } else { None };
     missed.or_else(|| account.undecided_clause("incident").map(|clause| format!("for alerts, {clause}")))
 }
 
@@ -156,6 +157,8 @@ fn lasted(firing_ms: f64, resolved_ms: Option<f64>) -> String {
 
 fn listed(mut firings: Vec<String>) -> String {
     let more = firings.drain(FIRINGS_MAX.min(firings.len())..).count();
-    firings.extend((more > 0).then(|| format!("{more} more in result.json")));
+    if more > 0 {
+        firings.push(format!("{more} more in result.json"));
+    }
     firings.join("; ")
 }

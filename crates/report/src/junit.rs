@@ -40,7 +40,7 @@ pub fn junit(result: &RunResult) -> String {
             .parts
             .iter()
             .map(|part| format!("{}: {} ({}) {}", part.name, part.measured, part.samples, part.verdict));
-        let source = row.has_limit.then(|| format!("source: {}", row.source));
+        let source = if row.has_limit { Some(format!("source: {}", row.source)) } else { None };
         let detail = detail.chain(source).collect::<Vec<_>>().join("\n");
         suite.add_test_case(case(&name, &row.id, row.gating, row.verdict, &text, &detail));
     }

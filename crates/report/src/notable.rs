@@ -72,8 +72,9 @@ pub fn all_failovers(result: &RunResult, shown: usize) -> Option<String> {
     let mut text =
         format!("The slowest {shown} of {} are shown.", number_format::counted(total as u64, "failover"));
     if let Some((fastest, slowest)) = times_ms.first().zip(times_ms.last()) {
-        let [fastest, median, slowest] =
-            [*fastest, times_ms[times_ms.len() / 2], *slowest].map(number_format::elapsed);
+        let fastest = number_format::elapsed(*fastest);
+        let median = number_format::elapsed(times_ms[times_ms.len() / 2]);
+        let slowest = number_format::elapsed(*slowest);
         text += &format!(" The first write came after {fastest} to {slowest}, with a median of {median}.");
     }
     if times_ms.len() < total {

@@ -59,7 +59,7 @@ pub fn unexercised(result: &RunResult) -> Vec<(String, String)> {
 pub fn without_limits(result: &RunResult) -> Option<&'static str> {
     let reason = "This run used your files, so the limits of the built-in blueprint do not apply. To set your \
                own, add `objectives` to a copy of the scenario.";
-    result.objectives.iter().any(|row| !row.has_limit()).then_some(reason)
+    if result.objectives.iter().any(|row| !row.has_limit()) { Some(reason) } else { None }
 }
 
 fn is_unexercised(row: &ObjectiveRow) -> bool {

@@ -58,13 +58,18 @@ pub(crate) fn reservations(slo: &SloReport) -> Vec<String> {
 pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
     let deciding: Vec<_> = slo.findings.iter().filter(|finding| finding.decides).collect();
     let news = deciding.first().map(|first| {
-        let more = (deciding.len() > 1)
-            .then(|| format!(" See {} below.", counted(deciding.len() as u64 - 1, "more finding")));
+        let more = if deciding.len() > 1 {
+            Some(format!(" See {} below.", counted(deciding.len() as u64 - 1, "more finding")))
+        } else {
+            None
+        };
         let summary = in_short(first);
         Lead.text(format!("{}: {summary}.{}", place(first), more.unwrap_or_default()))
     });
     let mut changes: Vec<_> = slo.changes.iter().take(CHANGES_MAX).cloned().collect();
-    changes.extend((slo.changes.len() > CHANGES_MAX).then(|| "more in slo.json".to_owned()));
+    if slo.changes.len() > CHANGES_MAX {
+        changes.push("more in slo.json".to_owned());
+    }
     let statuses = [
         (PromiseStatus::Holds, "kept"),
         (PromiseStatus::Missed, "missed"),
@@ -82,13 +87,13 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
         let is_open = *status != PromiseStatus::Holds && slo.are_promises_own && format == Format::Html;
         let is_named = *status == PromiseStatus::Missed || is_open && names.len() <= HEADLINE_NAMES_MAX;
         let named = if is_named { format!(" ({})", names.join("; ")) } else { String::new() };
-        (!names.is_empty()).then(|| format!("{} {word}{named}", names.len()))
+        if names.is_empty() { None } else { Some(format!("{} {word}{named}", names.len())) }
     });
     let promises = Text::from(counts.collect::<Vec<_>>().join(", ")).between("Promises: ", ".");
     let suspected = slo.benchmarks.iter().find(|row| row.outcome == BenchmarkOutcome::Undecided);
     let news =
         news.or(suspected.map(|row| Lead.text(format!("{} may be worse: {}.", row.item, row.summary))));
-    let first_night = (slo.earlier_nights == 0).then(|| Normal.text(FIRST_NIGHT));
+    let first_night = if slo.earlier_nights == 0 { Some(Normal.text(FIRST_NIGHT)) } else { None };
     group![
         news,
         Lead.text(Text::from(slo.gaps.join("; ")).between("The night cannot pass: ", ".")),
@@ -106,8 +111,11 @@ fn reason_for_colour(slo: &SloReport) -> Option<&'static str> {
     if has_regressed {
         Some("A regression fails the night even within your promises. If it is intended, use --accept.")
     } else {
-        (is_missed && slo.verdict == Some(Verdict::Pass) && slo.fail_on == FailOn::News)
-            .then_some("A miss is no news if it is known, accepted, or of a built-in blueprint's promise.")
+        if is_missed && slo.verdict == Some(Verdict::Pass) && slo.fail_on == FailOn::News {
+            Some("A miss is no news if it is known, accepted, or of a built-in blueprint's promise.")
+        } else {
+            None
+        }
     }
 }
 
@@ -349,10 +357,10 @@ fn benchmarks(slo: &SloReport) -> Block {
 
 fn costs(slo: &SloReport) -> Table {
     let rows = slo.costs.iter().map(|cost| {
-        let allowed = cost
-            .allowed_per_month
-            .filter(|_| !cost.is_lower_bound)
-            .map_or("–".into(), |count| count.floor().to_string());
+        let allowed = match cost.allowed_per_month {
+            Some(count) if !cost.is_lower_bound => count.floor().to_string(),
+            _ => "–".into(),
+        };
         let until = if cost.is_lower_bound { ", until the heal" } else { "" };
         row![&cost.item, &cost.route, format!("{:.1} s{until}", cost.cost_s), allowed]
     });

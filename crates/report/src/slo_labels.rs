@@ -21,9 +21,9 @@ pub fn title(id: &str) -> String {
     if let Some(routed) = RoutedObjective::from_id(id) {
         return format!("{known}, via {}", routed.route);
     }
-    match ServiceLevel::of(id).filter(|_| known == id) {
-        Some(level) => title_of(&level),
-        None => known.to_owned(),
+    match ServiceLevel::of(id) {
+        Some(level) if known == id => title_of(&level),
+        _ => known.to_owned(),
     }
 }
 

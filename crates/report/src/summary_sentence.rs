@@ -86,7 +86,7 @@ fn applications(result: &RunResult) -> Option<String> {
 
 fn excused_lapses(result: &RunResult) -> Option<String> {
     let row = result.invariants.iter().find(|row| row.id == InvariantId::AppKeepsCredentials.name())?;
-    (row.verdict == Verdict::Pass && !row.note.is_empty()).then(|| row.note.clone())
+    if row.verdict == Verdict::Pass && !row.note.is_empty() { Some(row.note.clone()) } else { None }
 }
 
 /// An outage may excuse it, so the row can pass.
@@ -106,7 +106,7 @@ fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = Strin
         let with_own_phrase = [InvariantId::NoLostWrites.name(), vaultquake_model::ALERTED_ROW];
         let rows = result.invariants.iter().filter(|row| !with_own_phrase.contains(&row.id.as_str()));
         let ids: Vec<&str> = rows.filter(|row| is_wanted(row)).map(|row| row.id.as_str()).collect();
-        (!ids.is_empty()).then(|| format!("a violation of {} ({remark})", ids.join(", ")))
+        if ids.is_empty() { None } else { Some(format!("a violation of {} ({remark})", ids.join(", "))) }
     };
     let is_beside = |row: &InvariantRow| !row.gating && row.verdict == Verdict::Fail;
     // Only a result from before the table of excuses has none for such a row.
@@ -130,7 +130,11 @@ fn overload(result: &RunResult) -> Option<String> {
         Some(format!("{what} ({percent:.0} % of the CPU)"))
     };
     let causes: Vec<_> = causes.into_iter().filter_map(cause).collect();
-    (!causes.is_empty()).then(|| format!("the machine was overloaded by {}", causes.join(" and ")))
+    if causes.is_empty() {
+        None
+    } else {
+        Some(format!("the machine was overloaded by {}", causes.join(" and ")))
+    }
 }
 
 fn has_operations(result: &RunResult) -> bool {
@@ -198,7 +202,8 @@ fn service(result: &RunResult) -> String {
                         noun == "writes" && (routes.is_empty() || (ms - gap_ms).abs() <= SAME_FIGURE_MS)
                     })
                     .unwrap_or(gap_ms);
-                let [length, rest] = [shown_ms, (gap_ms - shown_ms).abs()].map(number_format::duration);
+                let length = number_format::duration(shown_ms);
+                let rest = number_format::duration((gap_ms - shown_ms).abs());
                 if gap_ms > shown_ms + SAME_FIGURE_MS {
                     format!("{noun} stopped for {up_to}{length} and {rest} more via {}", outage.route)
                 } else if shown_ms > gap_ms + SAME_FIGURE_MS {
@@ -282,7 +287,7 @@ fn lasting_failures(result: &RunResult) -> Option<String> {
             ))
         })
         .collect();
-    (!phrases.is_empty()).then(|| phrases.join("; "))
+    if phrases.is_empty() { None } else { Some(phrases.join("; ")) }
 }
 
 fn relation_to_heal(result: &RunResult, failure: &LastingFailure) -> &'static str {
@@ -351,7 +356,7 @@ fn latency(result: &RunResult) -> Option<String> {
             Some(format!("{name} {}", crate::result_rows::objective(row).measured))
         })
         .collect();
-    (!figures.is_empty()).then(|| figures.join(", "))
+    if figures.is_empty() { None } else { Some(figures.join(", ")) }
 }
 
 /// Says that a snapshot was restored completely. If it was not, the reasons say so.

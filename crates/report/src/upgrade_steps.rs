@@ -36,12 +36,15 @@ fn reservations(result: &RunResult) -> Vec<String> {
         rows.map(|row| row.id.as_str()).collect::<Vec<_>>().join(", ")
     };
     let account: Account = result.invariants.iter().map(|row| row.verdict).collect();
-    let violated = (account.harmful > 0).then(|| format!("{} violated", ids(Verdict::Fail)));
+    let violated = if account.harmful > 0 { Some(format!("{} violated", ids(Verdict::Fail))) } else { None };
     let undecided = account
         .undecided_clause("invariant")
         .map(|clause| format!("{clause}: {}", ids(Verdict::Inconclusive)));
-    let unled =
-        rehearsal.steps.iter().all(|step| !step.led).then(|| "no step replaced the leader".to_owned());
+    let unled = if rehearsal.steps.iter().all(|step| !step.led) {
+        Some("no step replaced the leader".to_owned())
+    } else {
+        None
+    };
     violated.into_iter().chain(undecided).chain(unled).collect()
 }
 
@@ -146,9 +149,11 @@ pub fn errors(rehearsal: &Rehearsal) -> Vec<String> {
         let kinds =
             step.unserved.iter().map(|kind| format!("{} {}", number_format::count(kind.count), kind.error));
         let kinds: Vec<_> = kinds.collect();
-        (!kinds.is_empty()).then(|| {
-            format!("Requests without success while {} was upgraded: {}.", step.node, kinds.join(", "))
-        })
+        if kinds.is_empty() {
+            None
+        } else {
+            Some(format!("Requests without success while {} was upgraded: {}.", step.node, kinds.join(", ")))
+        }
     };
     rehearsal.steps.iter().filter_map(sentence).collect()
 }

@@ -268,7 +268,8 @@ mod tests {
         assert_eq!(headline(&cut).as_deref(), Some("n2 lies, first at 12.10 s; 645 violations in all"));
         assert_eq!(counted(&cut), "645 violations, 3 known findings");
         let mut metrics = vaultquake_model::InvariantMetrics::default();
-        (metrics.unlisted_violations, metrics.unlisted_known) = (7, 2);
+        metrics.unlisted_violations = 7;
+        metrics.unlisted_known = 2;
         assert_eq!(
             counted(&InvariantRow { metrics: Some(metrics), ..cut }),
             "107 violations, 2 known findings"

@@ -124,8 +124,11 @@ impl<'d> Context<'d> {
         if zones.is_empty() || self.record.is_some() || is_community() {
             return Some(self.nodes());
         }
-        (zones.iter().flatten().count() == usize::from(self.nodes()))
-            .then(|| std::collections::BTreeSet::from_iter(zones).len() as u8)
+        if zones.iter().flatten().count() == usize::from(self.nodes()) {
+            Some(std::collections::BTreeSet::from_iter(zones).len() as u8)
+        } else {
+            None
+        }
     }
 
     pub fn nodes_in_largest_zone(&self) -> Option<u8> {
@@ -218,7 +221,7 @@ impl<'d> Context<'d> {
 
     /// `None` if a linter or an earlier rule has reported one of these.
     pub fn unless_reported(&self, codes: &[Code]) -> Option<()> {
-        self.earlier.iter().all(|finding| !codes.contains(&finding.code)).then_some(())
+        if self.earlier.iter().all(|finding| !codes.contains(&finding.code)) { Some(()) } else { None }
     }
 
     /// The same for codes by which `kube check` speaks of a service. They say nothing of an HAProxy or nginx.

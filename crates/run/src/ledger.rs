@@ -68,7 +68,8 @@ impl Ledger {
 
     pub fn note_start(&self, during_fault: bool) {
         let mut state = self.state();
-        (state.is_served, state.newest) = Default::default();
+        state.is_served = Default::default();
+        state.newest = Default::default();
         self.record(ApplicationEvent::Started { during_fault });
     }
 
@@ -167,7 +168,7 @@ impl Ledger {
         let in_path = percent_encoding::percent_decode_str(in_path).decode_utf8_lossy();
         let named = body["lease_id"].as_str().or(body["token"].as_str()).unwrap_or(&in_path);
         let subject = state.numbers.get(if path.ends_with("-self") { token } else { named }).copied();
-        let does = |verb| subject.filter(|_| action.is_some_and(|action| action.starts_with(verb)));
+        let does = |verb| if action.is_some_and(|action| action.starts_with(verb)) { subject } else { None };
         let request = RecordedRequest {
             method: method.to_owned(),
             path: path
@@ -256,10 +257,11 @@ impl Exchange<'_> {
         let lease = IssuedCredential {
             kind: HeldKind::Lease,
             token: self.request.token,
-            database_user: body["data"]["username"]
-                .as_str()
-                .filter(|_| id.contains("/creds/"))
-                .map(str::to_owned),
+            database_user: if id.contains("/creds/") {
+                body["data"]["username"].as_str().map(str::to_owned)
+            } else {
+                None
+            },
             ..token_from(id.rsplit_once('/')?.0, ttl_s(body))
         };
         Some((id, lease))

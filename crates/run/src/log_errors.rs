@@ -26,7 +26,9 @@ pub(crate) fn last_errors(log: &str) -> String {
             || line.contains(r#""@level":"error""#)
             || line.to_lowercase().starts_with("error")
     };
-    errors.extend(log.lines().rfind(is_trouble).filter(|_| errors.is_empty()).map(without_retry));
+    if errors.is_empty() {
+        errors.extend(log.lines().rfind(is_trouble).map(without_retry));
+    }
     errors.join("; ")
 }
 

@@ -234,7 +234,7 @@ fn version(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
         let message = format!("no server says that its version is `{}`", shorten(written));
         checker.error(text, message, "name each version in full, such as `[\"2.7.1\", \"2.7.2\"]`");
     }
-    fine.then(|| format!("{prefix}{version}"))
+    if fine { Some(format!("{prefix}{version}")) } else { None }
 }
 
 #[cfg(test)]

@@ -174,9 +174,11 @@ fn load_options(options: &LoadOptions) -> String {
 
 fn timeline(scenario: &Scenario) -> Vec<String> {
     let start = scenario.warm_up.0 + scenario.steady.0;
-    let first = scenario
-        .replaces_versions()
-        .then(|| format!("{:>7}  snapshot, checked before any node is replaced", Span(start)));
+    let first = if scenario.replaces_versions() {
+        Some(format!("{:>7}  snapshot, checked before any node is replaced", Span(start)))
+    } else {
+        None
+    };
     let steps = scenario.timeline.iter().map(|step| (step.at, describe_step(step)));
     let actions = scenario.actions.iter().map(|action| (action.at, describe_action(action)));
     let mut entries: Vec<(Span, String)> = steps.chain(actions).collect();
@@ -311,9 +313,11 @@ fn range(range: &SpanRange) -> String {
 
 /// The rows that decide the verdict, and those that are only shown.
 fn judged(scenario: &Scenario, detail: Detail) -> (Vec<String>, Vec<String>) {
-    let actions = (!scenario.actions.is_empty()).then(|| {
-        format!("{ACTIONS_ROW:<19} every action succeeds, or gets the status that the timeline names")
-    });
+    let actions = if scenario.actions.is_empty() {
+        None
+    } else {
+        Some(format!("{ACTIONS_ROW:<19} every action succeeds, or gets the status that the timeline names"))
+    };
     let own = scenario.own_expectations.iter().map(Assertion::words);
     let gating =
         scenario.expect.iter().map(|id| promise(scenario, id, detail)).chain(actions).chain(own).collect();
@@ -340,9 +344,15 @@ pub fn also_judged(scenario: &Scenario) -> Vec<String> {
 
 fn promise(scenario: &Scenario, id: &str, detail: Detail) -> String {
     let objective = scenario.blueprint.objectives.iter().find(|objective| objective.id == id);
-    if let Some(objective) = objective.filter(|_| !scenario.is_unpromised(id)) {
+    if let Some(objective) = objective
+        && !scenario.is_unpromised(id)
+    {
         let source = scenario.source_of_limit(objective);
-        let words = objective.words.as_ref().filter(|_| detail == Detail::Full && source == objective.source);
+        let words = if detail == Detail::Full && source == objective.source {
+            objective.words.as_ref()
+        } else {
+            None
+        };
         let words = words.map(|words| format!(": \"{words}\"")).unwrap_or_default();
         return format!("{id:<19} {:<11} {source}{words}", objective.target.to_string());
     }

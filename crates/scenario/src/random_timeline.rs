@@ -42,7 +42,7 @@ fn one(random: &RandomFaults, at: Span, rng: &mut ChaCha12Rng) -> Option<Step> {
     let kind = *pick(random.faults.iter(), rng)?;
     let target = pick(possible_aims(random, kind), rng)?.clone();
     let lasts = span(&random.lasts, rng);
-    let heal_after = (!kind.is_one_shot()).then_some(lasts);
+    let heal_after = if kind.is_one_shot() { None } else { Some(lasts) };
     let mut step = Step { when: random.quorum.when(), ..Step::plain(at, kind, target, heal_after) };
     if let Some(ResourceFault::Clock { by_s }) = &mut step.strain {
         *by_s = CLOCK_OFFSETS_S[rng.random_range(0..CLOCK_OFFSETS_S.len())];
@@ -54,7 +54,7 @@ fn one(random: &RandomFaults, at: Span, rng: &mut ChaCha12Rng) -> Option<Step> {
 pub(super) fn possible(random: &RandomFaults) -> Vec<Step> {
     let steps = random.faults.iter().flat_map(|(kind, _)| {
         possible_aims(random, *kind).map(|(target, _)| {
-            let heal_after = (!kind.is_one_shot()).then_some(random.lasts.to);
+            let heal_after = if kind.is_one_shot() { None } else { Some(random.lasts.to) };
             Step {
                 when: random.quorum.when(),
                 ..Step::plain(random.lasting, *kind, target.clone(), heal_after)

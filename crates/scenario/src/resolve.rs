@@ -294,14 +294,14 @@ fn check_steps_fit(
     database::needs_one(checker, blueprint, raw);
     certificate::need_tls(checker, blueprint, raw);
     // If the seal is unknown, the steps cannot be checked against it.
-    let seal = blueprint.filter(|_| knows_seal).map(|blueprint| blueprint.seal.kind);
+    let seal = if knows_seal { blueprint.map(|blueprint| blueprint.seal.kind) } else { None };
     seal::fits(checker, seal, raw);
     audit::fits(checker, blueprint.filter(|_| knows_audit), raw);
 }
 
 fn blueprint_file(checker: &ErrorCollector, text: &Text) -> Option<PathBuf> {
     let folder = checker.source.folder();
-    text.value.contains('/').then(|| folder.join(&text.value))
+    if text.value.contains('/') { Some(folder.join(&text.value)) } else { None }
 }
 
 fn server(checker: &mut ErrorCollector, raw: &RawScenario) -> Option<ServerTuning> {

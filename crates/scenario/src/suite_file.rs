@@ -161,7 +161,7 @@ fn edition(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
         let message = format!("`{}` is not a server version", shorten(&text.value));
         checker.error(text, message, "write product and version, such as `openbao@2.7.2`");
     }
-    fine.then(|| text.value.clone())
+    if fine { Some(text.value.clone()) } else { None }
 }
 
 #[cfg(test)]

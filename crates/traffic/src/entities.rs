@@ -23,7 +23,7 @@ pub(super) fn growth(traffic: &Traffic, rate_of_one: f64) -> Option<EntityGrowth
         let first = minute_of(by_minute, created / 10)?;
         let last = minute_of(by_minute, created * 9 / 10)?;
         // A working day is followed by a night that is twice as long.
-        (end - last <= 3 * (last - first) + 1).then_some((created, method, last - first))
+        if end - last <= 3 * (last - first) + 1 { Some((created, method, last - first)) } else { None }
     }));
     let &(_, method, minutes) = lasting.iter().max()?;
     let created: u64 = lasting.iter().map(|(created, ..)| created).sum();
@@ -41,7 +41,7 @@ fn minute_of(by_minute: &BTreeMap<i64, u64>, number: u64) -> Option<i64> {
     let mut seen = 0;
     by_minute.iter().find_map(|(minute, count)| {
         seen += count;
-        (seen > number).then_some(*minute)
+        if seen > number { Some(*minute) } else { None }
     })
 }
 

@@ -25,7 +25,11 @@ impl Lifetimes {
     /// Tokens that all have the mean TTL add up to as many leases.
     fn mean_ttl_s(&self) -> Option<u64> {
         let sum_s: f64 = self.service.iter().map(|it| it.ttl_s as f64 * it.times as f64).sum();
-        (!self.service.is_empty()).then(|| (sum_s / self.service_tokens() as f64).round() as u64)
+        if self.service.is_empty() {
+            None
+        } else {
+            Some((sum_s / self.service_tokens() as f64).round() as u64)
+        }
     }
 
     /// The TTL for the scenario.

@@ -59,7 +59,9 @@ pub(super) fn comments(traffic: &Traffic, failed: u64) -> Vec<String> {
         (traffic.forwarded, "attempt", "of standbys, which the active node logs again"),
         (traffic.without_response, "request", "without a response entry"),
     ] {
-        comments.extend((count > 0).then(|| format!("Not counted: {} {reason}.", counted(count, noun))));
+        if count > 0 {
+            comments.push(format!("Not counted: {} {reason}.", counted(count, noun)));
+        }
     }
     if traffic.untimed > 0 {
         let untimed = counted(traffic.untimed, "request");

@@ -33,7 +33,7 @@ pub(super) fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool)
     };
     let of_database = || {
         let why = "it needs a PostgreSQL, which only root can start in the sandbox";
-        (scenario.uses_a_database() && !is_root).then(|| why.to_owned())
+        if scenario.uses_a_database() && !is_root { Some(why.to_owned()) } else { None }
     };
     if scenario.deployment.fill.is_some() {
         return Some("the snapshot decides what the store holds; remove `fill`".to_owned());

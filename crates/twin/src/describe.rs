@@ -80,7 +80,11 @@ impl Sources {
         twin.data(traffic);
         let unseal_takes = twin.seal();
         let Description { mut spec, origins, differences, .. } = twin;
-        spec.twin = is_whole.then_some(TwinSettings { unseal_takes, differences, ..TwinSettings::default() });
+        spec.twin = if is_whole {
+            Some(TwinSettings { unseal_takes, differences, ..TwinSettings::default() })
+        } else {
+            None
+        };
         let alert_rules = self.deployment.as_ref().and_then(|deployment| deployment.rules.clone());
         Ok(Twin { spec, origins: Some(origins), untested_route, alert_rules })
     }
@@ -90,7 +94,8 @@ impl Sources {
     pub fn describe_drills(deployment: &Deployment, equipment: &Equipment) -> Twin {
         let mut deployment = deployment.clone();
         // Drills run the clients, and the assessment names the files that it could not use.
-        (deployment.clients, deployment.not_understood) = Default::default();
+        deployment.clients = Default::default();
+        deployment.not_understood = Default::default();
         let sources = Self {
             deployment: Some(deployment.clone()),
             record: deployment.running.clone(),
@@ -188,7 +193,8 @@ impl<'d> Description<'d> {
                 self.origins.stand_in(format!("the same version for {}, which runs {other}", member.id));
             }
         }
-        (self.origins.product, self.origins.version) = (self.facts.product.known().copied(), version);
+        self.origins.product = self.facts.product.known().copied();
+        self.origins.version = version;
     }
 
     fn voters(&mut self) -> Result<()> {
@@ -237,7 +243,8 @@ impl<'d> Description<'d> {
         self.differences.extend(
             files.iter().copied().flat_map(GivenFile::differences).chain(process_differences(&given)),
         );
-        self.origins.files = has_files.then(|| file_names(files.iter().map(|file| &file.source.file)));
+        self.origins.files =
+            if has_files { Some(file_names(files.iter().map(|file| &file.source.file))) } else { None };
         let runs_image = self.spec.server.as_ref().is_some_and(|server| server.starts_with("image:"));
         self.origins.has_image = !runs_image && given.iter().any(|given| given.has_image());
         self.spec.hosts = given.iter().map(|host| host.node_host()).collect();
@@ -273,7 +280,8 @@ impl<'d> Description<'d> {
         let spec = &mut self.spec;
         let operations = &deployment.operations;
         let storage = deployment.server.config.storage();
-        let [election, switch] = [election_s(deployment), switch_s(deployment)].map(Span::from_secs);
+        let election = Span::from_secs(election_s(deployment));
+        let switch = Span::from_secs(switch_s(deployment));
         spec.timing = FailoverTiming { election, switch };
         spec.promised_failover = deployment.promises.failover;
         spec.promises = objectives(&deployment.promises);
@@ -344,7 +352,8 @@ impl<'d> Description<'d> {
                 .settled
                 .overruled
                 .extend(replaced.map(|files| format!("--config counts, not {files}")));
-            (self.spec.config, self.spec.hosts) = (Some(config.clone()), Vec::new());
+            self.spec.config = Some(config.clone());
+            self.spec.hosts = Vec::new();
         }
         if let Some((path, _)) = &self.sources.blueprint {
             self.origins.yours(format!("the engines and policies of {}", file_name(path)));
@@ -355,8 +364,9 @@ impl<'d> Description<'d> {
     fn data(&mut self, traffic: Option<TrafficSource>) {
         let flags = &self.sources.flags;
         let size = self.sources.record.as_ref().map(|record| record.size).unwrap_or_default();
-        let [leases, entities, mounts] =
-            [size.leases, size.entities, size.mounts].map(Option::unwrap_or_default);
+        let leases = Option::unwrap_or_default(size.leases);
+        let entities = Option::unwrap_or_default(size.entities);
+        let mounts = Option::unwrap_or_default(size.mounts);
         if let Some((seen, path)) = self.snapshot.zip(flags.copy.snapshot.as_ref()) {
             self.origins.yours(format!(
                 "the data of {} ({:.1} MiB)",
@@ -409,17 +419,21 @@ impl<'d> Description<'d> {
         if let Some(config) = &mut self.spec.config {
             config.seal.clone_from(&seal);
         }
-        if let Some(kind) = seal.as_ref().filter(|_| self.sources.flags.copy.more_keys.unwrap.is_some()) {
+        if self.sources.flags.copy.more_keys.unwrap.is_some()
+            && let Some(kind) = seal.as_ref()
+        {
             self.origins.stand_in(format!("a local key for your {kind} seal"));
         }
         let stated = self.sources.deployment.as_ref().and_then(|deployment| deployment.twin.unseal_takes);
-        if let Some(kind) = seal.as_ref().filter(|_| stated.is_some()) {
+        if stated.is_some()
+            && let Some(kind) = seal.as_ref()
+        {
             self.origins
                 .settled
                 .overruled
                 .push(format!("the {kind} seal unseals the nodes, so `unseal_takes` does not count"));
         }
-        seal.is_none().then(|| stated.unwrap_or_default())
+        if seal.is_none() { Some(stated.unwrap_or_default()) } else { None }
     }
 }
 

@@ -30,7 +30,7 @@ impl ClusterDescription for Twin {
     }
 
     fn name(&self) -> Option<&str> {
-        self.origins.as_ref().filter(|_| self.is_whole()).map(|origins| &*origins.settled.name)
+        if self.is_whole() { self.origins.as_ref().map(|origins| &*origins.settled.name) } else { None }
     }
 
     fn load(&self, path: &Path, rules: Option<&RuleSet>) -> Result<Option<Scenario>> {

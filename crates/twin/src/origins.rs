@@ -116,7 +116,7 @@ impl Origins {
     }
 
     fn add_files(&self, scenario: &Scenario, own: &mut Self) {
-        let files = self.files.as_ref().filter(|_| scenario.deployment.config.is_some());
+        let files = if scenario.deployment.config.is_some() { self.files.as_ref() } else { None };
         match (files, &scenario.deployment.hosts.placement) {
             (None, _) => own.stand_in("the servers' configuration"),
             (Some(files), Placement::OnHosts) => own.yours(format!("{files}, on hosts with their own names")),

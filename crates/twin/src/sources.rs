@@ -136,7 +136,10 @@ impl Sources {
     /// All that the files of `--like` say about the nodes. Pods have no lasting address, so theirs are made
     /// up.
     fn text_of_hosts(&self) -> Option<String> {
-        let deployment = self.deployment.as_ref().filter(|_| self.config.is_none())?;
+        if self.config.is_some() {
+            return None;
+        }
+        let deployment = self.deployment.as_ref()?;
         let has_files = deployment.facts.configuration.value() != Some(&Configuration::Defaults);
         let texts = deployment.server.hosts.iter().filter(|_| has_files).flat_map(|host| {
             host.configuration

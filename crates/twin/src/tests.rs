@@ -83,7 +83,8 @@ impl Team {
 
 fn twin(mut flags: TwinFlags, seen: Option<SnapshotSeen>) -> Result<Twin> {
     if seen.is_some() {
-        (flags.copy.snapshot, flags.copy.keys) = (Some("prod.snap".into()), Some("keys".into()));
+        flags.copy.snapshot = Some("prod.snap".into());
+        flags.copy.keys = Some("keys".into());
     }
     let sources = Sources::read(flags).and_then(Sources::with_named_data).map_err(|error| error.why)?;
     sources.describe_on(
@@ -258,7 +259,9 @@ fn of_sources(sources: [&str; 2], storage: &str, seal: &str) -> (Team, Twin) {
         }
     }
     let mut flags = team.flags(&like);
-    flags.config.extend(sources.contains(&"config").then(|| team.0.path().join("a.hcl")));
+    if sources.contains(&"config") {
+        flags.config.push(team.0.path().join("a.hcl"));
+    }
     let twin = twin(flags, sources.contains(&"snapshot").then(|| snapshot(seal, 3, "2.0.1")));
     (team, twin.unwrap_or_else(|reason| panic!("{sources:?} {storage} {seal}: {reason}")))
 }

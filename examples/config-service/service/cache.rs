@@ -121,7 +121,10 @@ pub struct Cache {
 
 impl Cache {
     pub fn new(store: Store) -> Self {
-        let [look_up, fill, announce, settle] = [LOOK_UP, FILL, ANNOUNCE, SETTLE].map(Script::new);
+        let look_up = Script::new(LOOK_UP);
+        let fill = Script::new(FILL);
+        let announce = Script::new(ANNOUNCE);
+        let settle = Script::new(SETTLE);
         Self { store, look_up, fill, announce, settle }
     }
 

@@ -113,7 +113,7 @@ impl Configurations {
         let shared = seen.as_ref().and_then(|seen| seen.mark.clone());
         // Cached values are not served while the cluster is unavailable: the cache is not a fallback.
         let may_be_served = self.nodes.leader().is_some() || self.is(Broken::ServesWithoutCluster);
-        if let Some(copy) = seen.as_ref().and_then(|seen| seen.copy.clone()).filter(|_| may_be_served) {
+        if may_be_served && let Some(copy) = seen.as_ref().and_then(|seen| seen.copy.clone()) {
             return Ok(copy);
         }
         let mark = newest(self.known_mark(), shared);

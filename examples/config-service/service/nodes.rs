@@ -81,7 +81,7 @@ impl Nodes {
         let request = self.http.get(format!("{address}/v1/sys/leader")).timeout(within);
         let answer: Value = request.send().await.ok()?.json().await.ok()?;
         let index = answer["raft_committed_index"].as_u64().unwrap_or(0);
-        (answer["is_self"] == true).then(|| (index, address.to_owned()))
+        if answer["is_self"] == true { Some((index, address.to_owned())) } else { None }
     }
 
     /// The leader, if it was seen recently.

@@ -227,7 +227,7 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
             .to_owned()
     } else if text.contains("-----BEGIN ") && !is_yaml && described.is_none() {
         describe_pem(path).map_err(error)?.to_owned()
-    } else if let Some(kinds) = seal.filter(|_| !is_yaml) {
+    } else if !is_yaml && let Some(kinds) = seal {
         let read: Vec<_> = kinds.iter().map(|kind| OperatorSeal::read(path, kind)).collect();
         if let (false, Some(Err(reason))) = (read.iter().any(Result::is_ok), read.into_iter().next()) {
             return Err(error(reason));
@@ -249,8 +249,11 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
     } else {
         scenario::load_scenario(path).map_err(|mut errors| {
             // A file of unknown kind may hold secrets.
-            errors.diagnostics.iter_mut().filter(|_| !is_yaml).for_each(|it| it.source_line.clear());
-            let of_keys = read_unseal_or_recovery_keys(path).err().filter(|_| text.contains(" Key 1:"));
+            if !is_yaml {
+                errors.diagnostics.iter_mut().for_each(|it| it.source_line.clear());
+            }
+            let of_keys =
+                if text.contains(" Key 1:") { read_unseal_or_recovery_keys(path).err() } else { None };
             of_keys.map_or(errors.into(), error)
         })?;
         return check_scenario(path, seed);

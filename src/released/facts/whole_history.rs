@@ -198,10 +198,10 @@ mod tests {
         let mut run = SavedRun::from_inner(&kill_run().build());
         for op in &mut run.history {
             let number = op.id.wrapping_mul(0x9e37_79b9_7f4a_7c15);
-            op.key = (op.id % 7 > 0).then_some((number % 300) as u32);
-            op.digest = (op.id % 2 == 0).then(|| format!("{number:016x}"));
-            op.version = (op.id % 3 == 0).then_some(number / 3);
-            op.expected = (op.id % 5 == 0).then_some(number / 5);
+            op.key = if op.id % 7 > 0 { Some((number % 300) as u32) } else { None };
+            op.digest = if op.id % 2 == 0 { Some(format!("{number:016x}")) } else { None };
+            op.version = if op.id % 3 == 0 { Some(number / 3) } else { None };
+            op.expected = if op.id % 5 == 0 { Some(number / 5) } else { None };
         }
         let facts = Facts::of(&run);
         for Secret { key, ops } in facts.secrets() {

@@ -30,7 +30,8 @@ pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Faile
         // ends up to a second later.
         let mut scenario = scenario(FaultKind::Upgrade, 0);
         let step = &mut scenario.timeline[0];
-        (step.target, step.rest) = (Target::Each, Some(Span::from_secs(1)));
+        step.target = Target::Each;
+        step.rest = Some(Span::from_secs(1));
         let folder = testbed.run_folder();
         let to_server = Server { product: to.product.to_string(), version: to.version.clone() };
         run_upgrading(&file, scenario, folder.clone(), Some(to_server))?;

@@ -20,7 +20,11 @@ const ALWAYS: &str = "stale-after-put";
 
 /// `None` if the program was not started as the service.
 pub fn serve(words: &[String]) -> Option<ExitCode> {
-    (words.first()? == AS_SERVICE).then(|| service::run(words.iter().map(OsString::from).collect::<Vec<_>>()))
+    if words.first()? == AS_SERVICE {
+        Some(service::run(words.iter().map(OsString::from).collect::<Vec<_>>()))
+    } else {
+        None
+    }
 }
 
 pub fn run_all(group: &mut Group) {

@@ -87,7 +87,7 @@ impl Theirs {
         let container = docker(&run.chain([image.name.as_str()]).chain(server).collect::<Vec<_>>());
         let theirs = Self { container };
         wait_for("their server", Duration::from_secs(30), || {
-            docker(&["logs", &theirs.container]).contains("server started!").then_some(())
+            if docker(&["logs", &theirs.container]).contains("server started!") { Some(()) } else { None }
         });
         theirs
     }

@@ -72,7 +72,8 @@ async fn respond(
         "sys/health" => health(mode, uri.query().unwrap_or_default(), &mut status, &mut body),
         "sys/seal-status" => body["version"] = version(mode).into(),
         path if mode == Mode::Restricted && (path.starts_with("sys/storage/") || path == "sys/ha-status") => {
-            (status, body) = (403, json!({ "errors": ["permission denied"] }));
+            status = 403;
+            body = json!({ "errors": ["permission denied"] });
         }
         "sys/storage/raft/autopilot/state" if mode == Mode::Zones => {
             body["data"]["servers"]["n4"] = json!({
@@ -86,7 +87,8 @@ async fn respond(
             && path.contains("/data/")
             && shared.reads.fetch_add(1, Ordering::Relaxed) % 25 == 24 =>
         {
-            (status, body) = (412, json!({ "errors": ["required index state not present"] }));
+            status = 412;
+            body = json!({ "errors": ["required index state not present"] });
         }
         _ => {}
     }
@@ -109,7 +111,8 @@ fn health(mode: Mode, query: &str, status: &mut u16, body: &mut Value) {
     }
     body["enterprise"] = true.into();
     if mode == Mode::DrSecondary {
-        (*status, body["replication_dr_mode"]) = (472, "secondary".into());
+        *status = 472;
+        body["replication_dr_mode"] = "secondary".into();
     } else if body["standby"] == true && [200, 429].contains(status) {
         body["performance_standby"] = true.into();
         *status = if query.contains("perfstandbyok=true") { 200 } else { 473 };

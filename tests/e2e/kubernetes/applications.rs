@@ -64,7 +64,11 @@ pub fn a_lost_runner_leaves_no_pods(testbed: &mut Testbed) {
     let run =
         run(testbed, &place("pods-runner-lost"), "< 45 s", "{ at: 0s, kill: leader, heal_after: 120s }");
     wait_for("a second pod", RUN_WITHIN, || {
-        testbed.shell("k get pods --output name").contains("vaultquake-application-2").then_some(())
+        if testbed.shell("k get pods --output name").contains("vaultquake-application-2") {
+            Some(())
+        } else {
+            None
+        }
     });
     testbed.kill_pod("vaultquake-runner");
     run.end(RUN_WITHIN).expect_code(3);

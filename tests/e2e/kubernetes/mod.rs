@@ -166,7 +166,7 @@ fn run_until_fault(testbed: &Testbed, place: &Path, seconds: u32) -> Running {
     let run = run(testbed, place, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
     wait_for("the fault", RUN_WITHIN, || {
         let printed = fs::read_to_string(place.join("stdout")).unwrap() + &run.stderr();
-        printed.contains(" f1: ").then_some(())
+        if printed.contains(" f1: ") { Some(()) } else { None }
     });
     run
 }

@@ -118,6 +118,6 @@ fn a_killed_run_leaves_no_disk() {
     clean.end(Duration::from_secs(60)).expect_code(0);
     // The kernel releases a loop device in the background.
     crate::harness::wait_for("no disk", Duration::from_secs(30), || {
-        (mounts_and_devices() == (0, 0)).then_some(())
+        if mounts_and_devices() == (0, 0) { Some(()) } else { None }
     });
 }

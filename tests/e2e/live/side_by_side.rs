@@ -119,7 +119,7 @@ pub fn sigint_ends_all_of_them() {
         let hit = |folder: &RunFolder| {
             events(folder).iter().any(|event| matches!(event, Event::FaultApplied { .. }))
         };
-        (runs.len() == 2 && runs.iter().all(hit)).then_some(runs)
+        if runs.len() == 2 && runs.iter().all(hit) { Some(runs) } else { None }
     });
     assert!(both.iter().all(|folder| servers_of(folder).len() == 2), "one of three is down in each");
     signal(run.pid(), "INT");

@@ -116,7 +116,7 @@ pub fn signalled_while_waiting() {
     for name in ["INT", "TERM", "HUP"] {
         let run = Running::scenario(&place(&format!("waiting-{name}")), runs::FAST_STEADY);
         wait_for("waiting", Duration::from_secs(60), || {
-            run.stderr().contains("another run is using this machine").then_some(())
+            if run.stderr().contains("another run is using this machine") { Some(()) } else { None }
         });
         signal(run.pid(), name);
         run.end(GONE_WITHIN).expect_code(130);

@@ -70,7 +70,7 @@ pub fn run() -> Result<(), Failed> {
 /// writes read back.
 fn run_case(case @ [source, storage, seal, backend, scenario]: Case) -> Result<(), Failed> {
     let team = Team::new(&case.join("-").replace('/', "-"), storage, seal);
-    let _original = (source == "snapshot").then(|| team.add_snapshot(seal == "static"));
+    let _original = if source == "snapshot" { Some(team.add_snapshot(seal == "static")) } else { None };
     if source == "record" {
         team.add_record(None, 1_000);
     } else if source == "blueprint" {

@@ -82,7 +82,7 @@ impl Team {
     pub fn add_snapshot(&self, has_static_seal: bool) -> (Original, Runtime) {
         let runtime = Runtime::new().unwrap();
         let _machine = take_machine();
-        let seal = has_static_seal.then_some(SealStanza::Static { key: STATIC_KEY });
+        let seal = if has_static_seal { Some(SealStanza::Static { key: STATIC_KEY }) } else { None };
         let original = runtime.block_on(original(&self.place, seal.as_ref()));
         self.state("nodes: 3\nsnapshot: ../prod.snap\nkeys: ../keys\n");
         if has_static_seal {

@@ -8,7 +8,7 @@ use std::time::Duration;
 /// The lease in the request, if the request goes to the faulty node.
 fn asked_of_culprit(asked: &Asked, ctx: &State) -> Option<String> {
     let is_it = asked.kind == Kind::LookUpLease && asked.node == ctx.culprit();
-    is_it.then(|| asked.json()["lease_id"].as_str().map(str::to_owned)).flatten()
+    if is_it { asked.json()["lease_id"].as_str().map(str::to_owned) } else { None }
 }
 
 pub async fn forgotten(asked: Asked, ctx: Arc<State>) -> Answer {

@@ -93,12 +93,12 @@ pub async fn gone_for_a_moment(asked: Asked, ctx: Arc<State>) -> Answer {
 pub async fn refused_value(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = ctx.forward(&asked).await?;
     let is_hit = is_leaders(&asked, &ctx) && response.status == 200;
-    match ctx.refused(&asked.path).filter(|_| is_hit && ctx.one_in(3)) {
-        None => Some(response),
-        Some((value, expected)) => Some(changed(&response, |body| {
+    match ctx.refused(&asked.path) {
+        Some((value, expected)) if is_hit && ctx.one_in(3) => Some(changed(&response, |body| {
             body["data"]["data"] = value;
             body["data"]["metadata"]["version"] = json!(expected + 1);
         })),
+        _ => Some(response),
     }
 }
 

@@ -17,7 +17,7 @@ fn to_lease(asked: &Asked, ctx: &State, act: &str, lease: Value) -> Asked {
 fn given(asked: &Asked, response: &Answer, ctx: &State, n: u64) -> Option<Value> {
     let response =
         response.as_ref().filter(|response| asked.kind == Kind::Creds && response.status == 200)?;
-    ctx.one_in(n).then(|| body(response)["lease_id"].clone())
+    if ctx.one_in(n) { Some(body(response)["lease_id"].clone()) } else { None }
 }
 
 /// The server extends the lease without telling the client.

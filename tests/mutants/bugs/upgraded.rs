@@ -45,7 +45,11 @@ pub async fn forwarding_broken(asked: Asked, ctx: Arc<State>) -> Answer {
 /// After a restart, the node answers writes with 503 for a moment, because it is not ready yet.
 pub async fn slow_to_come_back(asked: Asked, ctx: Arc<State>) -> Answer {
     let response = passed_on(&asked, &ctx).await;
-    let back = is_upgraded(asked.node, &ctx).then(|| ctx.since(&format!("{} came back", asked.node)));
+    let back = if is_upgraded(asked.node, &ctx) {
+        Some(ctx.since(&format!("{} came back", asked.node)))
+    } else {
+        None
+    };
     if asked.is_write() && back.is_some_and(|since| since.as_millis() < 300) {
         return Some(refused(503, "not yet"));
     }

@@ -218,7 +218,8 @@ pub fn lost_writes() -> (RunResult, ChartData) {
     ];
     result.faults[0].kind = FaultKind::Pause;
     for row in result.objectives.iter_mut().filter(|row| row.id == "failover.rpo") {
-        (row.measured, row.verdict) = (Some(2.0), Verdict::Fail);
+        row.measured = Some(2.0);
+        row.verdict = Verdict::Fail;
         row.note = "key 17 version 4 and key 23 version 9 were acknowledged and are gone".into();
     }
     let violation = |key: u32, version: u64, known: Option<&str>| Violation {
@@ -329,9 +330,13 @@ pub fn no_effect() -> (RunResult, ChartData) {
     result.faults[0].evidence = "the process had already ended before the fault".into();
     result.faults[0].healed_ms = None;
     result.faults[0].heal_evidence = "nothing to heal".into();
-    (result.failovers, result.outages, result.budget) = (vec![], vec![], None);
+    result.failovers = vec![];
+    result.outages = vec![];
+    result.budget = None;
     for row in &mut result.load {
-        (row.ok, row.failed, row.unknown) = (row.sent, 0, 0);
+        row.ok = row.sent;
+        row.failed = 0;
+        row.unknown = 0;
     }
     result.objectives.retain(|row| !row.id.starts_with("failover"));
     result.objectives.push(objective(
@@ -352,7 +357,9 @@ pub fn no_effect() -> (RunResult, ChartData) {
     picture.terms = vec![(5e3, 2)];
     for series in &mut picture.series {
         for second in &mut series.seconds {
-            (second.failed, second.unknown, second.max_us) = (0, 0, second.max_us.min(9_000));
+            second.failed = 0;
+            second.unknown = 0;
+            second.max_us = second.max_us.min(9_000);
             second.p99_us = second.p99_us.min(4_000);
         }
     }
@@ -503,7 +510,8 @@ pub fn leader_isolated() -> (RunResult, ChartData) {
         let delay_ms = Some(DelayMs { min: 0.06, median: 0.11, max: 0.42 });
         let open = Some(ProbeRow { sent: 20, arrived: 20, delay_ms });
         let during = if cut { Some(ProbeRow { sent: 20, arrived: 0, delay_ms: None }) } else { open.clone() };
-        let asked = Impairment { cut: cut.then_some(Cut::BlackHole), ..Impairment::default() };
+        let asked =
+            Impairment { cut: if cut { Some(Cut::BlackHole) } else { None }, ..Impairment::default() };
         let from = NodeId::new(from);
         let to = NodeId::new(to);
         LinkRow { from, to, asked, before: open.clone(), during, after: open }

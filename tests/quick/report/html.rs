@@ -160,11 +160,15 @@ fn no_text_from_outside_becomes_markup() {
         }],
     });
     for row in &mut result.objectives {
-        (row.note, row.source, row.target, row.unit) = (evil.into(), evil.into(), evil.into(), evil.into());
+        row.note = evil.into();
+        row.source = evil.into();
+        row.target = evil.into();
+        row.unit = evil.into();
     }
     for fault in &mut result.faults {
-        (fault.evidence, fault.heal_evidence, fault.nodes) =
-            (evil.into(), evil.into(), vec![NodeId::new(evil)]);
+        fault.evidence = evil.into();
+        fault.heal_evidence = evil.into();
+        fault.nodes = vec![NodeId::new(evil)];
     }
     for outage in &mut result.outages {
         outage.operation = evil.into();
@@ -176,7 +180,8 @@ fn no_text_from_outside_becomes_markup() {
         curve.name = evil.into();
     }
     for error in &mut picture.errors {
-        (error.error, error.node) = (evil.into(), evil.into());
+        error.error = evil.into();
+        error.node = evil.into();
     }
     picture.lanes.push(Lane { node: NodeId::new(evil), segments: vec![(0.0, Role::Active)] });
     let page = report::html(&result, &picture);
@@ -192,7 +197,9 @@ fn a_budget_that_nothing_burned_is_not_kept_where_availability_was_missed() {
     let (mut result, picture) = fixtures::leader_kill();
     assert!(report::html(&result, &picture).contains("keeps the promise"));
     if let Some(budget) = &mut result.budget {
-        (budget.burned_ms, budget.burned_share_percent, budget.projected_month_percent) = (0.0, 0.0, 100.0);
+        budget.burned_ms = 0.0;
+        budget.burned_share_percent = 0.0;
+        budget.projected_month_percent = 100.0;
     }
     let page = report::html(&result, &picture);
     assert!(!page.contains("keeps the promise") && page.contains("still below the promise"));
@@ -219,7 +226,8 @@ fn a_run_without_data_says_so() {
 fn a_long_run_stays_small() {
     let (mut result, mut picture) = fixtures::leader_kill();
     let end_ms = 7_200_000.0;
-    (result.duration_ms, picture.end_ms) = (end_ms, end_ms);
+    result.duration_ms = end_ms;
+    picture.end_ms = end_ms;
     result.phases.last_mut().unwrap().end_ms = end_ms;
     result.phases[4].end_ms = end_ms;
     let sample = picture.series[0].clone();
@@ -260,11 +268,15 @@ fn of_thousands_of_faults_the_worst_are_shown() {
         let mut fault = fault.clone();
         let mut failover = failover.clone();
         let mut outage = outage.clone();
-        (fault.requested_ms, fault.applied_ms) = (at_ms, Some(at_ms));
-        fault.healed_ms = (number != 4_001).then_some(at_ms + 5e3);
-        (outage.start_ms, outage.end_ms) = (at_ms, at_ms + if number == 4_002 { 16e3 } else { 1e3 });
+        fault.requested_ms = at_ms;
+        fault.applied_ms = Some(at_ms);
+        fault.healed_ms = if number != 4_001 { Some(at_ms + 5e3) } else { None };
+        outage.start_ms = at_ms;
+        outage.end_ms = at_ms + if number == 4_002 { 16e3 } else { 1e3 };
         failover.phases_ms.first_write = Some(if number == 4_003 { 77e3 } else { 1e3 });
-        (fault.id, failover.fault, outage.fault) = (id.clone(), id.clone(), Some(id));
+        fault.id = id.clone();
+        failover.fault = id.clone();
+        outage.fault = Some(id);
         result.reasons.push(format!("fault f{number} (kill leader) did not take effect"));
         result.faults.push(fault);
         result.failovers.push(failover);

@@ -66,7 +66,8 @@ fn the_headline_tells_of_failures_even_where_nothing_stopped() {
     result.outages.clear();
     assert!(!headline(&result).contains("no outage was seen"), "{}", headline(&result));
     for row in &mut result.load {
-        (row.conflicts, row.unknown) = (row.failed, 0);
+        row.conflicts = row.failed;
+        row.unknown = 0;
     }
     assert!(headline(&result).contains("no outage was seen"), "{}", headline(&result));
 }
@@ -301,14 +302,17 @@ fn the_report_of_an_upgrade_begins_with_its_snapshot() {
 fn the_headline_names_what_a_pass_leaves_out() {
     let (mut result, _) = fixtures::leader_kill();
     let mut outage = result.outages[0].clone();
-    (outage.operation, outage.end_ms) = ("transit.encrypt".into(), outage.start_ms + 40e3);
+    outage.operation = "transit.encrypt".into();
+    outage.end_ms = outage.start_ms + 40e3;
     result.outages.push(outage);
     for row in &mut result.invariants {
         row.metrics.get_or_insert_default().unchecked = Some(1_200);
     }
     for (id, verdict) in [("isolation", Verdict::Fail), ("no-leak", Verdict::Inconclusive)] {
         let mut row = result.invariants[0].clone();
-        (row.id, row.gating, row.verdict) = (id.into(), false, verdict);
+        row.id = id.into();
+        row.gating = false;
+        row.verdict = verdict;
         result.invariants.push(row);
     }
     let steps = Vec::new();

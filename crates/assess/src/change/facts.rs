@@ -19,8 +19,11 @@ pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
         format!("The change removes the backup that ran every {interval}, and the files show no other.");
     let advice = "Keep it. If something else makes the backups now, give --accept `code: no-backup`.";
     let is_stated = |side: &Deployment| matches!(side.facts.backup, Fact::Stated(..));
-    (files(new) < files(old) && (is_stated(old) || !is_stated(new)))
-        .then(|| Risk::new(Code::NoBackup, Harm::LosesData, what).at([place]).advising(advice))
+    if files(new) < files(old) && (is_stated(old) || !is_stated(new)) {
+        Some(Risk::new(Code::NoBackup, Harm::LosesData, what).at([place]).advising(advice))
+    } else {
+        None
+    }
 }
 
 /// The facts that may have got worse, each with a sentence.

@@ -53,7 +53,9 @@ impl Reach<'_> {
         let mut untested = differences::merged_by(entries.collect(), |one, other| {
             (&one.done, &one.places[0].file) == (&other.done, &other.places[0].file)
         });
-        untested.extend(self.uneven_differences(&touched).into_iter().filter(|_| both_ran));
+        if both_ran {
+            untested.extend(self.uneven_differences(&touched));
+        }
         untested
     }
 
@@ -128,7 +130,9 @@ impl Reach<'_> {
                     || !is_doubted(&place, &plans[side])
                         && (is_timeout_of_unit(&pair, &place, deployments[side])
                             || trials.next().is_some() && self.changes_drills(side, undoing, &plans[side]));
-                found.extend((!is_settled).then_some(place));
+                if !is_settled {
+                    found.push(place);
+                }
             }
         }
         found
@@ -138,8 +142,8 @@ impl Reach<'_> {
         let own = &self.variants[side].deployment;
         crate::inputs::read(self.paths[side], Some(&own.name), &[edit]).is_ok_and(|(mut edited, _)| {
             // `--server` may have overruled them.
-            (edited.facts.product, edited.facts.version) =
-                (own.facts.product.clone(), own.facts.version.clone());
+            edited.facts.product = own.facts.product.clone();
+            edited.facts.version = own.facts.version.clone();
             !Plan::new(&edited, self.setting).has_same_files(plan)
         })
     }
@@ -255,7 +259,9 @@ fn paired_files(deployments: [&Deployment; 2]) -> Vec<[Option<&Path>; 2]> {
     pairs.retain(|pair| {
         let own: BTreeSet<_> = [0, 1].into_iter().filter_map(|side| Some((side, pair[side]?))).collect();
         let is_free = used.is_disjoint(&own);
-        used.extend(own.into_iter().filter(|_| is_free));
+        if is_free {
+            used.extend(own);
+        }
         is_free
     });
     pairs

@@ -72,7 +72,11 @@ pub fn told(record: &Record) -> Table {
         ),
     ];
     let line = |(label, items): (&str, Vec<String>)| {
-        let more = (items.len() > ITEMS_SHOWN).then(|| format!("{} more", items.len() - ITEMS_SHOWN));
+        let more = if items.len() > ITEMS_SHOWN {
+            Some(format!("{} more", items.len() - ITEMS_SHOWN))
+        } else {
+            None
+        };
         row![format!("{label:<11}"), listed(items.into_iter().take(ITEMS_SHOWN).chain(more), "and")]
     };
     Table::new(&[("", Short), ("", Prose)], rows.into_iter().filter(|(_, items)| !items.is_empty()).map(line))
@@ -88,14 +92,16 @@ fn takeovers(takeover: &Takeover) -> Block {
             run.loaded_s.as_duration()
         ]
     };
-    let extrapolated = takeover.is_extrapolated.then(|| {
-        row![
+    let extrapolated = if takeover.is_extrapolated {
+        Some(row![
             "yours, extrapolated",
             duration(takeover.elected_s),
             duration(takeover.serves_s),
             duration(takeover.loaded_s)
-        ]
-    });
+        ])
+    } else {
+        None
+    };
     let columns = [("Store", Prose), ("Election", Short), ("First write", Short), ("Last lease", Short)];
     let method = format!(
         "The first write and the last lease count from the election. Three nodes shared this machine, and \
@@ -133,5 +139,9 @@ fn incidents(past: &Past, record: &Record) -> Option<Block> {
          The forecast includes your route and a person's time.",
         duration(record.history.as_ref()?.resolution.0.as_secs_f64())
     );
-    (!outages.is_empty()).then(|| Sub.titled("Its longest outages", group![table, Small.text(method)]))
+    if outages.is_empty() {
+        None
+    } else {
+        Some(Sub.titled("Its longest outages", group![table, Small.text(method)]))
+    }
 }

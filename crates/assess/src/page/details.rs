@@ -44,8 +44,11 @@ pub fn risks(assessment: &Assessment) -> Option<Block> {
             .iter()
             .zip(names)
             .fold(Text::default(), |text, (page, name)| text.between("", ", ") + link(page, name));
-        let cost = (risk.month_s > 0.0)
-            .then(|| format!(" It is expected to cost {} a month.", duration(risk.month_s)));
+        let cost = if risk.month_s > 0.0 {
+            Some(format!(" It is expected to cost {} a month.", duration(risk.month_s)))
+        } else {
+            None
+        };
         let causes = each(&risk.causes, |cause| Small.text(with_code(cause, Format::Html)));
         let seen = Small.text(seen.between("Seen in: ", ".") + cost.unwrap_or_default());
         (
@@ -56,8 +59,10 @@ pub fn risks(assessment: &Assessment) -> Option<Block> {
             group![causes, remedy(risk, assessment, Format::Html), seen],
         )
     };
-    (!assessment.risks.is_empty())
-        .then(|| Main.titled("All risks", Block::Numbered(assessment.risks.iter().map(item).collect())))
+    if assessment.risks.is_empty() {
+        return None;
+    }
+    Some(Main.titled("All risks", Block::Numbered(assessment.risks.iter().map(item).collect())))
 }
 
 fn comparisons<'c>(all: impl IntoIterator<Item = &'c Comparison>) -> Table {
@@ -134,12 +139,13 @@ pub fn fixes(assessment: &Assessment) -> Option<Block> {
             Folded.titled("Every drill with the patch", comparisons(&patch.side_effects)),
         ]
     });
-    (!assessment.fixes.is_empty()).then(|| {
-        Main.titled(
-            "Fixes that were tried",
-            group![Block::List(assessment.fixes.iter().map(item).collect()), patch],
-        )
-    })
+    if assessment.fixes.is_empty() {
+        return None;
+    }
+    Some(Main.titled(
+        "Fixes that were tried",
+        group![Block::List(assessment.fixes.iter().map(item).collect()), patch],
+    ))
 }
 
 pub fn events(forecast: &Forecast) -> Table {
@@ -183,8 +189,8 @@ pub fn events(forecast: &Forecast) -> Table {
 
 pub fn forecast(assessment: &Assessment) -> Option<Block> {
     let forecast = Some(&assessment.forecast).filter(|forecast| !forecast.events.is_empty())?;
-    let [low, high] =
-        [forecast.availability_percent.low, forecast.availability_percent.high].map(availability);
+    let low = availability(forecast.availability_percent.low);
+    let high = availability(forecast.availability_percent.high);
     let range = format!(
         "With these events, availability is between {low} and {high}. Outages are those of requests {}. A \
          time in which a third of them fail counts as a third.",

@@ -16,7 +16,10 @@ pub fn section(differences: &[Difference], format: Format) -> Option<Block> {
         counted(differences.len() as u64, "way"),
         if decisive == 0 { "none".to_owned() } else { decisive.to_string() }
     );
-    (!differences.is_empty()).then(|| match format {
+    if differences.is_empty() {
+        return None;
+    }
+    Some(match format {
         Format::Terminal => group![Block::Gap, Normal.text(summary + " The page lists them.")],
         Format::Markdown if decisive == 0 => Folded.titled(TITLE, entries(differences)),
         _ => Main.titled(TITLE, group![Normal.text(summary), entries(differences)]),

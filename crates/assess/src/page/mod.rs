@@ -67,7 +67,11 @@ pub fn markdown(assessment: &Assessment) -> String {
 }
 
 pub fn terminal(assessment: &Assessment, colour: bool) -> String {
-    let statements = assessment.change.is_none().then(|| group![Block::Gap, summary::statements(assessment)]);
+    let statements = if assessment.change.is_none() {
+        Some(group![Block::Gap, summary::statements(assessment)])
+    } else {
+        None
+    };
     let text = group![
         summary::head(assessment, Format::Terminal),
         losses(assessment, Format::Terminal),
@@ -81,7 +85,11 @@ pub fn terminal(assessment: &Assessment, colour: bool) -> String {
 }
 
 fn losses(assessment: &Assessment, format: Format) -> Option<Block> {
-    assessment.change.is_none().then(|| total_loss::section(&assessment.total_loss, format, false))
+    if assessment.change.is_none() {
+        Some(total_loss::section(&assessment.total_loss, format, false))
+    } else {
+        None
+    }
 }
 
 /// Those of the standing that the exit code follows.

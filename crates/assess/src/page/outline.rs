@@ -42,7 +42,7 @@ pub struct Outline<'o> {
 
 fn section(title: &str, items: impl IntoIterator<Item = String>) -> Option<Block> {
     let items: Vec<_> = items.into_iter().collect();
-    (!items.is_empty()).then(|| Main.titled(title, list(items)))
+    if items.is_empty() { None } else { Some(Main.titled(title, list(items))) }
 }
 
 impl Outline<'_> {
@@ -55,8 +55,11 @@ impl Outline<'_> {
         let risk =
             |risk: &Risk| format!("{} [{}] {}", risk.in_words(), risk.code.name(), places(&risk.places));
         let source = if deployment.running.is_some() { "Read" } else { "Read from the files" };
-        let no_risk =
-            risks.is_empty().then(|| "No risk was found so far. The drills may show some.".to_owned());
+        let no_risk = if risks.is_empty() {
+            Some("No risk was found so far. The drills may show some.".to_owned())
+        } else {
+            None
+        };
         let shown = if self.is_verbose { FILES_SHOWN } else { FILES_SHOWN_BRIEFLY };
         let details = group![
             (!deployment.files.is_empty() || self.ignored > 0).then(|| self.files()),
@@ -124,7 +127,8 @@ impl Outline<'_> {
         let (rows, unknown): (Vec<_>, Vec<_>) =
             deployment.facts.sheet().into_iter().partition(|row| self.is_verbose || row.value.is_some());
         let unknown = listed(unknown.iter().map(|row| row.fact.describe().label), "and");
-        let unknown = (!unknown.is_empty()).then(|| Normal.text(format!("Unknown: {unknown}.")));
+        let unknown =
+            if unknown.is_empty() { None } else { Some(Normal.text(format!("Unknown: {unknown}."))) };
         group![
             Main.titled("Facts", group![facts::sheet(&rows, Format::Terminal), unknown]),
             self.cluster(),
@@ -161,9 +165,11 @@ impl Outline<'_> {
             deployment.files.iter().map(|file| row![file.taken_for.name(), file.path.to_string_lossy()]);
         let files = Table::new(&[("", Short), ("", Short)], files).cut(FILES_SHOWN, "files");
         let ignored = self.ignored.saturating_sub(deployment.not_understood.len()) as u64;
-        let ignored = (ignored > 0).then(|| {
-            Normal.text(format!("Left aside, as not about this cluster: {}.", counted(ignored, "file")))
-        });
+        let ignored = if ignored > 0 {
+            Some(Normal.text(format!("Left aside, as not about this cluster: {}.", counted(ignored, "file"))))
+        } else {
+            None
+        };
         Main.titled("Files", group![files, ignored])
     }
 
@@ -197,8 +203,8 @@ impl Outline<'_> {
     fn questions(&self) -> Option<Block> {
         let questions = questions::sentences(&self.variant.deployment);
         let mut command = command_for_sheet(&self.options.paths, self.options.env.as_deref());
-        if let Some(record) =
-            self.variant.deployment.running.as_ref().filter(|_| self.options.cluster.is_some())
+        if self.options.cluster.is_some()
+            && let Some(record) = &self.variant.deployment.running
         {
             command += &format!(" --cluster {}", shell_quote(&record.address));
         }
@@ -207,16 +213,18 @@ impl Outline<'_> {
                 file.as_ref().map(|file| format!(" --{option} {}", shell_quote(&file.to_string_lossy()))),
             );
         }
-        let way_out = self.options.write.is_none().then(|| {
-            group![
+        let way_out = if self.options.write.is_none() {
+            Some(group![
                 Normal.text("ON TRACK needs an answer to each. This command writes them all into a file:"),
                 Line.text(format!("  {command}"))
-            ]
-        });
+            ])
+        } else {
+            None
+        };
         let shown = if self.is_verbose { questions.len() } else { questions::ASKED_MAX };
         let asked =
             group![list(questions.iter().take(shown)), more(questions.len(), shown, "with -v"), way_out];
-        (!questions.is_empty()).then(|| Main.titled("Open questions", asked))
+        if questions.is_empty() { None } else { Some(Main.titled("Open questions", asked)) }
     }
 
     fn promises(&self) -> Vec<String> {

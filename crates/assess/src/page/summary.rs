@@ -44,18 +44,28 @@ pub fn link(path: &Path, text: &str) -> Text {
 }
 
 pub fn places(places: &[Place]) -> String {
-    let more = (places.len() > PLACES_SHOWN).then(|| format!("{} more", places.len() - PLACES_SHOWN));
+    let more = if places.len() > PLACES_SHOWN {
+        Some(format!("{} more", places.len() - PLACES_SHOWN))
+    } else {
+        None
+    };
     listed(places.iter().take(PLACES_SHOWN).map(Place::to_string).chain(more), "and")
 }
 
 pub fn head(assessment: &Assessment, format: Format) -> Block {
     let title = Strong.text(&assessment.deployment);
     let title = if format == Format::Html { Text::from(&assessment.deployment) } else { title };
-    let scope = (!assessment.forecast.events.is_empty())
-        .then(|| Normal.text(format!("{} {}", assessment.tested, assessment.not_tested)));
+    let scope = if assessment.forecast.events.is_empty() {
+        None
+    } else {
+        Some(Normal.text(format!("{} {}", assessment.tested, assessment.not_tested)))
+    };
     if let Some(change) = &assessment.change {
-        let now = (assessment.headline != change.headline)
-            .then(|| Normal.text(format!("With the change: {}", assessment.headline)));
+        let now = if assessment.headline != change.headline {
+            Some(Normal.text(format!("With the change: {}", assessment.headline)))
+        } else {
+            None
+        };
         let item = |cause: &String| (with_code(cause, format), group![]);
         let lead = match &change.worse[..] {
             [] => Lead.text(with_code(&change.headline, format)),
@@ -68,11 +78,11 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
         return banner(change.standing.into(), word(assessment), title, group![lead, now, scope]);
     }
     let item = |risk: &Risk| {
-        let run = risk
-            .evidence
-            .first()
-            .filter(|_| format == Format::Html)
-            .map(|page| Text::from(" ") + link(page, "Evidence"));
+        let run = if format == Format::Html {
+            risk.evidence.first().map(|page| Text::from(" ") + link(page, "Evidence"))
+        } else {
+            None
+        };
         (with_code(&risk.in_words(), format) + run.unwrap_or_default(), remedy(risk, assessment, format))
     };
     let harmful = assessment.risks.iter().filter(|risk| risk.harm <= Harm::Outage).count();
@@ -93,7 +103,7 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
         Normal.text(format!("The patch has {fixes} that helped.{}", month.unwrap_or_default()))
     });
     let cluster = assessment.cluster.as_ref().map(|cluster| Normal.text(&cluster.summary));
-    let gap = (!assessment.risks.is_empty()).then_some(Block::Gap);
+    let gap = if assessment.risks.is_empty() { None } else { Some(Block::Gap) };
     banner(
         assessment.standing.into(),
         word(assessment),
@@ -123,15 +133,17 @@ pub fn remedy(risk: &Risk, assessment: &Assessment, format: Format) -> Block {
                 + format!(". {}", outcome(fix)),
         )
     };
-    let advice = (!fixes.iter().any(|fix| fix.is_in_patch)).then(|| {
+    let advice = if fixes.iter().any(|fix| fix.is_in_patch) {
+        None
+    } else {
         let source = if risk.evidence.is_empty() { "This follows from " } else { "See " };
         let at = Text::from(places(if fixes.is_empty() { &risk.places } else { &[] })).between(source, ". ");
         let advice = risk
             .advice
             .as_ref()
             .map(|advice| with_code(&format!("Advice, not tried on your files: {advice}"), format));
-        paragraph.text(at + advice.unwrap_or_default())
-    });
+        Some(paragraph.text(at + advice.unwrap_or_default()))
+    };
     group![each(&fixes, fix), advice]
 }
 
@@ -163,13 +175,15 @@ pub fn at_a_glance(assessment: &Assessment) -> Block {
     };
     let mut shares: Vec<_> =
         costs.iter().map(|cost| share(describe(cost.event).title.to_owned(), &[cost])).collect();
-    shares.extend((!rest.is_empty()).then(|| share(counted(rest.len() as u64, "other event"), &rest)));
+    if !rest.is_empty() {
+        shares.push(share(counted(rest.len() as u64, "other event"), &rest));
+    }
     let has_person = shares.iter().any(|share| share.needs_person);
     let colours = if has_person { "Orange bars include a person's time to respond. " } else { "" };
     let caption =
         Caption.text(format!("{colours}The rates of the events are assumptions; see the forecast below."));
     let [wide, narrow] = budget_shares(&shares, forecast.budget_s * 1e3);
-    let chart = (!shares.is_empty()).then(|| group![Block::Chart { wide, narrow }, caption]);
+    let chart = if shares.is_empty() { None } else { Some(group![Block::Chart { wide, narrow }, caption]) };
     Main.titled("Where the budget goes", group![chart, statements(assessment)])
 }
 
@@ -207,9 +221,15 @@ pub fn undecided(assessment: &Assessment, format: Format) -> Block {
         let items = |part: &[&String]| list(part.iter().map(|sentence| with_code(sentence, format)));
         let rest = match format {
             Format::Terminal => more(sentences.len(), shown, "on the page"),
-            _ => (!rest.is_empty()).then(|| Folded.titled(format!("{} more", rest.len()), items(rest))),
+            _ => {
+                if rest.is_empty() {
+                    None
+                } else {
+                    Some(Folded.titled(format!("{} more", rest.len()), items(rest)))
+                }
+            }
         };
-        (!first.is_empty()).then(|| Main.titled(title, group![items(first), rest]))
+        if first.is_empty() { None } else { Some(Main.titled(title, group![items(first), rest])) }
     };
     let shown = if format == Format::Terminal { DOUBTS_SHOWN_IN_TERMINAL } else { doubts.len() };
     group![section("Undecided", &doubts, shown), section("Open questions", &questions, ASKED_MAX)]

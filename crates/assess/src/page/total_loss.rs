@@ -30,29 +30,47 @@ pub fn section(total: &TotalLoss, format: Format, is_verbose: bool) -> Block {
     }
     let undecided = listed(losses(Standing::Undecided).map(|loss| loss.of.noun()), "or");
     let is_folded = !is_verbose && !undecided.is_empty();
-    rows.extend(is_folded.then(|| line(Standing::Undecided, format!("The loss of {undecided}."))));
+    if is_folded {
+        rows.push(line(Standing::Undecided, format!("The loss of {undecided}.")));
+    }
     let unknown: BTreeSet<_> = total.losses.iter().flat_map(|loss| &loss.unknown).collect();
-    let way_out = (!unknown.is_empty()).then(|| {
+    let way_out = if unknown.is_empty() {
+        None
+    } else {
         let keys = listed(unknown.iter().map(|key| format!("`{key}`")), "and");
         let text = format!("Below `safeguards` in vaultquake.yaml, state `true` or `false` for {keys}.");
-        Normal.text(with_code(&text, format))
-    });
+        Some(Normal.text(with_code(&text, format)))
+    };
     let details = group![table(losses(Standing::Undecided).map(whole).collect()), way_out];
     let details = match format {
-        Format::Terminal => is_verbose.then_some(details),
-        _ => is_folded.then(|| Folded.titled("What is unknown, and how to settle it", details)),
+        Format::Terminal => {
+            if is_verbose {
+                Some(details)
+            } else {
+                None
+            }
+        }
+        _ => {
+            if is_folded {
+                Some(Folded.titled("What is unknown, and how to settle it", details))
+            } else {
+                None
+            }
+        }
     };
-    let drill = (format == Format::Html && !total.without_seal_key.is_empty()).then(|| {
+    let drill = if format == Format::Html && !total.without_seal_key.is_empty() {
         let line =
             |opening: &Opening| row![&opening.attempt, opening.error.as_deref().unwrap_or("It unsealed.")];
         let attempts =
             Table::new(&[("Attempt", Prose), ("Result", Prose)], total.without_seal_key.iter().map(line));
         let method = "The key of a transit seal was deleted, on one node of the tested version. The store \
                       opened again when the key was put back.";
-        Folded.titled(
+        Some(Folded.titled(
             "The drill without the seal's key",
             group![Normal.text(method), attempts.layout(Layout::Findings)],
-        )
-    });
+        ))
+    } else {
+        None
+    };
     Main.titled(TOTAL_LOSS, group![table(rows), details, drill])
 }

@@ -74,8 +74,11 @@ fn start_limit_s(deployment: &Deployment) -> Option<u64> {
     let policy = deployment.server.hosts.first()?.process.supervisor.restart.as_ref()?;
     let starts = u64::from(policy.starts?);
     let [least_s, most_s] = [3, 9].map(|run_s| starts.saturating_mul(policy.delay.0.as_secs() + run_s));
-    (most_s <= HOLD_MAX_S && policy.within.is_none_or(|period| least_s < period.0.as_secs()))
-        .then_some(most_s)
+    if most_s <= HOLD_MAX_S && policy.within.is_none_or(|period| least_s < period.0.as_secs()) {
+        Some(most_s)
+    } else {
+        None
+    }
 }
 
 /// The stall after which a liveness probe that is too tight has surely ended the server.
@@ -125,9 +128,11 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Cho
     let jitter = Span::from_secs((balancer_s / 4).clamp(1, JITTER_MAX_S));
     let failover = |step: Step| held(Step { jitter, ..step }, failover_s);
     let lacks_hosts = setting.equipment.lacks_namespaces.as_ref();
-    let no_small_disk = lacks_hosts
-        .filter(|_| !setting.equipment.is_root)
-        .map(|reason| format!("it needs root or hosts of its own, and {reason}; {OR_LEAVE_OUT}"));
+    let no_small_disk = if setting.equipment.is_root {
+        None
+    } else {
+        lacks_hosts.map(|reason| format!("it needs root or hosts of its own, and {reason}; {OR_LEAVE_OUT}"))
+    };
 
     Choice::Run(match event {
         Event::NodeSealed | Event::Partition | Event::FollowerLost | Event::SlowLink | Event::LeaderSlow

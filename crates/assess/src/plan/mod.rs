@@ -88,7 +88,7 @@ impl Plan {
     pub fn new(deployment: &Deployment, setting: &Setting) -> Self {
         let route = ClientRoute::new(deployment, &setting.equipment);
         let mut gaps = route.gaps.clone();
-        let rules = deployment.rules.as_ref().filter(|_| setting.equipment.has_prometheus);
+        let rules = if setting.equipment.has_prometheus { deployment.rules.as_ref() } else { None };
         if deployment.rules.is_some() && rules.is_none() {
             gaps.push("Your alert rules were not tested, because `prometheus` is not installed.".to_owned());
         }

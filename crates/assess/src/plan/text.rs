@@ -39,7 +39,8 @@ impl Writer<'_> {
 
     /// `null` unless some of its options are known.
     pub fn autopilot(&self, event: Event) -> Node {
-        let known = upkeep::autopilot(event, self.deployment).filter(|_| storage(self.deployment).is_raft());
+        let known =
+            if storage(self.deployment).is_raft() { upkeep::autopilot(event, self.deployment) } else { None };
         let options = known.map(|known| known.options()).filter(|options| !options.is_empty());
         options.map_or(Value::Null.into(), Node::from_entries)
     }
@@ -104,7 +105,9 @@ impl Writer<'_> {
         } else if event == Event::LogRotated {
             expected.push(InvariantId::AuditComplete.name());
         }
-        if let Some(limit) = self.deployment.promises.failover.filter(|_| describe(event).is_failover) {
+        if let Some(limit) = self.deployment.promises.failover
+            && describe(event).is_failover
+        {
             let id = ObjectiveId::FailoverRto.name();
             let target = format!("<= {} s", limit.0.as_secs_f64());
             objectives.push(map! { "id" => id, "target" => target, "source" => "your files" });
@@ -121,10 +124,10 @@ impl Writer<'_> {
         file.set("load", self.load(fault));
         file.merge(self.before(fault));
         file.set("timeline", timeline(&fault.steps));
-        if let Some(rules) = self.rules.filter(|_| {
-            !matches!(event, Event::RollingRestart | Event::Rollout | Event::SlowLink | Event::LeaderSlow)
-                && !describe(event).is_upkeep
-        }) {
+        if let Some(rules) = self.rules
+            && !matches!(event, Event::RollingRestart | Event::Rollout | Event::SlowLink | Event::LeaderSlow)
+            && !describe(event).is_upkeep
+        {
             file.set("alerts", alerts::key(rules));
         }
         // Nothing is healed after a rotation, so this is all the time in which its effect shows.
@@ -169,7 +172,7 @@ pub fn head(event: Event, summary: &str, blueprint: &str) -> Node {
 
 pub fn load(workload: Workload, route: &Route, rate: f64, is_fresh: bool) -> Node {
     let rate = Rate((rate * 10.0).round() / 10.0);
-    let connections = is_fresh.then_some("fresh");
+    let connections = if is_fresh { Some("fresh") } else { None };
     map! { "workload" => workload, "route" => route, "rate" => rate, "connections" => connections }
 }
 

@@ -45,12 +45,19 @@ fn names(line: &str) -> impl Iterator<Item = (&str, Vec<&str>)> {
     let tokens = line.split(|letter: char| !letter.is_ascii_alphanumeric() && !"/._-".contains(letter));
     tokens.filter_map(|token| {
         if token.starts_with('/') && !token.starts_with("//") {
-            return (!token.starts_with("/v1/"))
-                .then(|| (token, token.split(['/', '.', '-', '_']).collect()));
+            return if token.starts_with("/v1/") {
+                None
+            } else {
+                Some((token, token.split(['/', '.', '-', '_']).collect()))
+            };
         }
         let host = token.trim_start_matches('/').split('/').next()?;
         let words = ["."].into_iter().chain(host.rsplit('.').flat_map(|label| label.split('-')));
-        (host.matches('.').count() > 1 && !host.starts_with('.')).then(|| (host, words.collect()))
+        if host.matches('.').count() > 1 && !host.starts_with('.') {
+            Some((host, words.collect()))
+        } else {
+            None
+        }
     })
 }
 

@@ -17,7 +17,7 @@ fn backup_job(deployment: &Deployment) -> Option<FileDifference> {
         "The backup job was only read, because no command of yours is executed.",
         untested,
     );
-    deployment.snapshots.is_empty().then(|| difference_at([place], difference))
+    if deployment.snapshots.is_empty() { Some(difference_at([place], difference)) } else { None }
 }
 
 /// No drill restarts the host of a client, which matters if its credentials do not last.

@@ -35,7 +35,9 @@ pub fn nodes_replaced(deployment: &Deployment, failover_s: u64) -> Choice {
     let mut replacements = Vec::new();
     for old in 3..=nodes {
         replacements.push(step(FaultKind::Kill, node(old)));
-        replacements.extend(operations.may_remove_voters().then(|| step(FaultKind::RemovePeer, node(old))));
+        if operations.may_remove_voters() {
+            replacements.push(step(FaultKind::RemovePeer, node(old)));
+        }
         replacements.push(step(FaultKind::Join, node(nodes + old - 2)));
     }
     let waits = shortened_wait(Event::NodesReplaced, deployment).is_some();

@@ -33,7 +33,11 @@ fn symptom(code: Code, run: &DrillResult) -> Option<String> {
     let outage = format!("requests failed for {}", duration(run.outage_s()));
     match code {
         Code::LivenessTooTight => {
-            run.has_probe_restarted.then(|| "the probe ended a leader that had only stalled".to_owned())
+            if run.has_probe_restarted {
+                Some("the probe ended a leader that had only stalled".to_owned())
+            } else {
+                None
+            }
         }
         _ if run.breakdown.is_some() => run.breakdown.clone(),
         _ if run.has_lost_audit => Some("acknowledged requests were in no audit file".to_owned()),

@@ -83,8 +83,11 @@ fn stale_reads(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
         Risk::new(Code::StaleReads, Harm::Outage, what).at(variant.deployment.facts.route.place().cloned());
     let risk =
         risk.advising("Send requests only to the leader, or set OpenBao's `disable_standby_reads = true`.");
-    (worst.stale_s >= STALE_MIN_S)
-        .then(|| Risk { evidence: vec![worst.run.join("report.html")], ..risk.seen_in(&[cost]) })
+    if worst.stale_s >= STALE_MIN_S {
+        Some(Risk { evidence: vec![worst.run.join("report.html")], ..risk.seen_in(&[cost]) })
+    } else {
+        None
+    }
 }
 
 fn dropped_slow_leader(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
@@ -101,7 +104,11 @@ fn dropped_slow_leader(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
         "Give each check 5 s. In HAProxy that takes `inter 5s fastinter 1s downinter 1s`, and no \
          shorter `timeout check`.",
     );
-    (added_s > FAST_FAILOVER_S).then(|| Risk { month_s: cost.month_s.typical, ..risk.seen_in(&[cost]) })
+    if added_s > FAST_FAILOVER_S {
+        Some(Risk { month_s: cost.month_s.typical, ..risk.seen_in(&[cost]) })
+    } else {
+        None
+    }
 }
 
 /// The events that have a blocker, each with the share of requests that it stops.
@@ -210,7 +217,11 @@ fn explain(
             ),
         ),
         (Blocker::Breakdown(_), _) => {
-            let failing = (share > 0.0).then(|| format!(", and {part} {} keep failing", variant.plan.route));
+            let failing = if share > 0.0 {
+                Some(format!(", and {part} {} keep failing", variant.plan.route))
+            } else {
+                None
+            };
             let what = format!("After {events}, a server does not recover{}.", failing.unwrap_or_default());
             (what, vec![server.storage_place.clone()], None)
         }
@@ -315,9 +326,9 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     if too_slow.is_none() && !can_be_faster && month_s < BUDGET_SHARE_MIN * forecast.budget_s {
         return None;
     }
-    let consequence = match limit_s.filter(|_| too_slow.is_some()) {
-        Some(limit_s) => format!("You promise {}.", duration(limit_s)),
-        None => format!(
+    let consequence = match limit_s {
+        Some(limit_s) if too_slow.is_some() => format!("You promise {}.", duration(limit_s)),
+        _ => format!(
             "The budget bears {} of these a month.",
             about(forecast.budget_s / shown.measured_s.typical)
         ),

@@ -44,7 +44,9 @@ pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> V
             .find(|risk| !foreseen::stands_alone(&read, variant) && explains(&read, risk))
         {
             add_places(risk, &read.places);
-            risk.stands_for.extend((read.harm <= risk.harm).then(|| finding.clone()));
+            if read.harm <= risk.harm {
+                risk.stands_for.push(finding.clone());
+            }
             risk.causes.push(read.what);
             risk.advice = read.advice;
         } else if read.code == Code::SlowFailover && has_run {
@@ -137,7 +139,11 @@ impl From<&Finding> for Risk {
 }
 
 fn question(guesses: &[String]) -> Option<String> {
-    (!guesses.is_empty()).then(|| format!("Is it true that {}?", listed(guesses.iter().cloned(), "and")))
+    if guesses.is_empty() {
+        None
+    } else {
+        Some(format!("Is it true that {}?", listed(guesses.iter().cloned(), "and")))
+    }
 }
 
 fn add_places(risk: &mut Risk, places: &[Place]) {
@@ -154,7 +160,8 @@ impl Risk {
     }
 
     fn rest_on(&mut self, guesses: Vec<String>) {
-        (self.question, self.guesses) = (question(&guesses), guesses);
+        self.question = question(&guesses);
+        self.guesses = guesses;
     }
 
     pub fn as_finding(&self) -> Finding {

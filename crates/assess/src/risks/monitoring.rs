@@ -19,7 +19,7 @@ pub fn risks(variant: &Variant) -> Vec<Risk> {
     let mut risks = Vec::new();
     for seen in by_words.values().filter(|seen| seen.len() * 4 >= watched.len() * 3) {
         let (run, failure) = seen[0];
-        let job = rules.scrape.as_ref().filter(|_| failure.file.ends_with(SCRAPE_FILE));
+        let job = if failure.file.ends_with(SCRAPE_FILE) { rules.scrape.as_ref() } else { None };
         let alert = rules.alerts.iter().find(|alert| failure.what.contains(&format!(" {} ", alert.value.0)));
         let place = job.map(|job| &job.place).or(alert.or(rules.alerts.first()).map(|alert| &alert.place));
         let what = format!("{}.", capitalised(&failure.what));

@@ -46,7 +46,8 @@ fn lost_data_ranks_before_what_needs_a_person_and_that_before_a_slow_failover() 
 fn a_route_is_not_blamed_for_a_cluster_that_does_not_serve() {
     let found = measured(&variant(&SOUND), |event, reading| {
         if event == Event::LeaderLost {
-            (reading.direct.lasting_share, reading.entrance.lasting_share) = (1.0, 1.0);
+            reading.direct.lasting_share = 1.0;
+            reading.entrance.lasting_share = 1.0;
         }
     });
     assert_eq!(found, ["no-failover"]);

@@ -140,20 +140,24 @@ impl<'r> Growth<'r> {
                 let before = of_node.disks.iter().find(|earlier| earlier.path == disk.path)?;
                 Some((per_day(disk.used_mib, before.used_mib, age), age))
             });
-            let of_leases = self.leases.filter(|_| node.store_disk() == Some(disk));
+            let of_leases = if node.store_disk() == Some(disk) { self.leases } else { None };
             let (mib_per_day, observed) = measured.or(of_leases
                 .map(|growth| (growth.per_day * Fill::BYTES_EACH as f64 / 1_048_576.0, growth.observed)))?;
             // A log may be rotated only once a week.
             let is_certain = measured.is_some()
                 && observed.0.as_secs_f64() > BASELINE_S - DAY_S
                 && record.content_of(node, disk).is_some();
-            (mib_per_day > 0.0).then(|| Limit {
-                days: f64::from(disk.free_mib) / mib_per_day,
-                what: format!("the disk {} of {} is full", disk.path.display(), node.node),
-                observed,
-                code: Code::DiskFills,
-                harm: if is_certain { Harm::NeedsPerson } else { Harm::Outage },
-            })
+            if mib_per_day > 0.0 {
+                Some(Limit {
+                    days: f64::from(disk.free_mib) / mib_per_day,
+                    what: format!("the disk {} of {} is full", disk.path.display(), node.node),
+                    observed,
+                    code: Code::DiskFills,
+                    harm: if is_certain { Harm::NeedsPerson } else { Harm::Outage },
+                })
+            } else {
+                None
+            }
         });
         limits.min_by(|one, other| one.days.total_cmp(&other.days))
     }

@@ -108,7 +108,7 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
     statements.state(Topic::Past, at_best, before, text, None);
     Past {
         availability_percent: Some(reached),
-        forecast_percent: has_forecast.then_some(expected),
+        forecast_percent: if has_forecast { Some(expected) } else { None },
         unexplained_s,
         incidents,
     }

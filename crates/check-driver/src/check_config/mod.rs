@@ -39,7 +39,7 @@ pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
     for finding in &mut checked.findings {
         finding.command = finding.scenario.map(|scenario| command(scenario, options, &release));
         let is_allowed = options.allow.iter().any(|code| code == finding.code.name());
-        finding.accepted = is_allowed.then(|| "allowed with --allow".to_owned());
+        finding.accepted = if is_allowed { Some("allowed with --allow".to_owned()) } else { None };
     }
     let report = Report { options, release, stale: accepted.apply(&mut checked.findings), checked, trial };
     match options.format {

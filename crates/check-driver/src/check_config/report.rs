@@ -66,10 +66,12 @@ impl Report<'_> {
     fn headline(&self) -> String {
         let release = self.release;
         let values = self.checked.values;
-        let unverified = (values.undecided > 0).then(|| {
+        let unverified = if values.undecided > 0 {
             let verb = if values.undecided == 1 { "is" } else { "are" };
-            format!("{} of {} {verb} not verified", values.undecided, counted(values.total(), "value"))
-        });
+            Some(format!("{} of {} {verb} not verified", values.undecided, counted(values.total(), "value")))
+        } else {
+            None
+        };
         let has_allowed =
             self.checked.findings.iter().any(|it| it.severity != Severity::Note && it.accepted.is_some());
         let (found, link) = match (self.problems(), &self.trial) {

@@ -113,7 +113,8 @@ pub fn output(matches: &ArgMatches) -> Output {
     let Some((name, own)) = matches.subcommand() else { return Output::default() };
     let is_set = |id| matches!(own.try_get_one::<bool>(id), Ok(Some(true)));
     let format = own.try_get_one::<String>(JSON).ok().flatten();
-    let of_assess = own.try_get_one::<CheckFormat>("format").ok().flatten().filter(|_| name == "assess");
+    let of_assess =
+        if name == "assess" { own.try_get_one::<CheckFormat>("format").ok().flatten() } else { None };
     Output {
         is_json: format.is_some_and(|it| it == "json")
             || is_set("json")

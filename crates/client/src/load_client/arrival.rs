@@ -80,9 +80,10 @@ impl TimedStream {
         // SAFETY: both consist of numbers and pointers, for which zero is valid.
         let (mut control, mut message): (Control, libc::msghdr) = unsafe { std::mem::zeroed() };
         let mut data = libc::iovec { iov_base: room.as_mut_ptr().cast(), iov_len: room.len() };
-        (message.msg_iov, message.msg_iovlen) = (&raw mut data, 1);
-        (message.msg_control, message.msg_controllen) =
-            ((&raw mut control).cast(), size_of::<Control>() as _);
+        message.msg_iov = &raw mut data;
+        message.msg_iovlen = 1;
+        message.msg_control = (&raw mut control).cast();
+        message.msg_controllen = size_of::<Control>() as _;
         // SAFETY: the message points to `room` and `control` with their sizes, and all outlive the call.
         let bytes = unsafe { libc::recvmsg(self.0.as_raw_fd(), &raw mut message, 0) };
         let bytes = usize::try_from(bytes).map_err(|_| io::Error::last_os_error())?;

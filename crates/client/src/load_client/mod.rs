@@ -465,7 +465,9 @@ mod tests {
                 let (mut stream, _) = server.accept().await.unwrap();
                 assert!(stream.read(&mut [0; 1024]).await.unwrap() > 0);
                 stream.write_all(response.as_bytes()).await.unwrap();
-                open.extend(stays_open.then_some(stream));
+                if *stays_open {
+                    open.push(stream);
+                }
                 answered.send(()).unwrap();
             }
         });

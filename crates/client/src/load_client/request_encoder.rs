@@ -36,7 +36,9 @@ impl RequestParts<'_> {
             (CONTENT_TYPE, (headers.is_none() && !body.is_empty()).then_some(json.as_bytes())),
         ];
         for (name, value) in &own {
-            if let Some(value) = value.filter(|_| !carried.contains_key(name)) {
+            if let Some(value) = value
+                && !carried.contains_key(name)
+            {
                 write_header(name.as_str(), value, to);
             }
         }

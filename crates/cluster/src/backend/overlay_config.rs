@@ -57,7 +57,13 @@ fn merged(users: &[ConfigOption], ours: &[ConfigOption]) -> Vec<ConfigOption> {
             Some(ConfigOption::block(name, labels.clone(), merged(user.options(), options)))
         }
         Some(our) => Some(our.clone()),
-        None => (user.value != ConfigValue::OfNode).then(|| user.clone()),
+        None => {
+            if user.value != ConfigValue::OfNode {
+                Some(user.clone())
+            } else {
+                None
+            }
+        }
     });
     let added = ours.iter().filter(|our| !users.iter().any(|user| user.is(&our.name)));
     filled.chain(added.cloned()).collect()

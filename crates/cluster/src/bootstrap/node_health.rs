@@ -63,7 +63,9 @@ impl NodeHealth {
                 Seen::Unhealthy(reason) => problems.push(format!("{id} {reason}")),
                 Seen::Serves { is_active, cluster_id, listed } => {
                     serving.push((id, cluster_id));
-                    active.extend(is_active.then_some((cluster_id, *listed)));
+                    if *is_active {
+                        active.push((cluster_id, *listed));
+                    }
                 }
             }
         }

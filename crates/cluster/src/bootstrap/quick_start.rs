@@ -30,7 +30,10 @@ fn with_shortest_timeout(config: &str) -> Option<String> {
     let hcl = Hcl::parse(config).ok()?;
     let mut text = config.to_owned();
     let storage = hcl.entries().into_iter().rfind(|entry| entry.name() == "storage")?.blocks().pop()?;
-    let options = (storage.kind("storage")? == "raft").then(|| storage.body.entries())?;
+    if storage.kind("storage")? != "raft" {
+        return None;
+    }
+    let options = storage.body.entries();
     match options.iter().rfind(|option| option.key == "performance_multiplier") {
         Some(option) if option.value.text()? == "1" => return None,
         Some(option) => text.replace_range(option.value_span.clone(), "1"),

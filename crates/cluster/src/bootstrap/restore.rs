@@ -95,7 +95,8 @@ async fn until_it_hangs(cluster: &dyn Cluster, node: &Node, stage: &Mutex<Stage>
         tokio::time::sleep(PROGRESS_EVERY).await;
         let now = look();
         let is_idle = now.zip(before).is_some_and(|(now, before)| !now.has_worked(&before, PROGRESS_EVERY));
-        (before, idle) = (now, if is_idle { idle + PROGRESS_EVERY } else { Duration::ZERO });
+        before = now;
+        idle = if is_idle { idle + PROGRESS_EVERY } else { Duration::ZERO };
         let silence = if is_idle { format!(", idle for {} s", idle.as_secs()) } else { String::new() };
         let stage = *stage.lock().unwrap();
         progress.step(&format!("{}{silence} …", stage.words()), began.elapsed());

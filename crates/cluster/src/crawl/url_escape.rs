@@ -5,7 +5,7 @@ use vaultquake_client::url_path::percent_encode;
 /// Escapes everything that has a meaning in a URL. Slashes stay. `None` for a name that no URL can contain,
 /// because `.` and `..` are resolved before the request is sent.
 pub fn escaped(path: &str) -> Option<String> {
-    path.split('/').all(|part| !matches!(part, "." | "..")).then(|| percent_encode(path))
+    if path.split('/').all(|part| !matches!(part, "." | "..")) { Some(percent_encode(path)) } else { None }
 }
 
 #[cfg(test)]

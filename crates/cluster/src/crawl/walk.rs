@@ -178,7 +178,9 @@ impl Walk<'_> {
                 let prefix = format!("{prefix}{before}");
                 let prefix = prefix.trim_end_matches('/');
                 let names = self.below(prefix).await;
-                if let Some(last) = names_max.checked_sub(1).filter(|_| names.len() > names_max) {
+                if names.len() > names_max
+                    && let Some(last) = names_max.checked_sub(1)
+                {
                     left_out += names.len() - names_max;
                     self.cuts.push(CutList {
                         before: format!("{}{prefix}/", self.namespace),

@@ -45,7 +45,11 @@ impl Address {
         if let Some(host) = variable("DOCKER_HOST") {
             let folder = variable("DOCKER_CERT_PATH").map_or(config, PathBuf::from);
             let verifies = variable("DOCKER_TLS_VERIFY").is_some();
-            let tls = (verifies || variable("DOCKER_TLS").is_some()).then_some(TlsFiles { folder, verifies });
+            let tls = if verifies || variable("DOCKER_TLS").is_some() {
+                Some(TlsFiles { folder, verifies })
+            } else {
+                None
+            };
             return Self::parse(&host, tls).context("DOCKER_HOST");
         }
         let current = || Some(read_json(&config.join("config.json"))?["currentContext"].as_str()?.to_owned());
@@ -68,7 +72,7 @@ impl Address {
         let engine = &context["Endpoints"]["docker"];
         let folder = below("tls").join("docker");
         let verifies = engine["SkipTLSVerify"] != true;
-        let tls = (folder.is_dir() || !verifies).then_some(TlsFiles { folder, verifies });
+        let tls = if folder.is_dir() || !verifies { Some(TlsFiles { folder, verifies }) } else { None };
         Self::parse(engine["Host"].as_str().ok_or("it has no host")?, tls)
     }
 
@@ -87,7 +91,7 @@ impl Address {
         let port = if authority.contains(':') && !authority.ends_with(']') { "" } else { port };
         let tls = tls.map(|TlsFiles { folder, verifies }| {
             let [ca, certificate, key] = ["ca.pem", "cert.pem", "key.pem"].map(|name| folder.join(name));
-            let client = certificate.exists().then_some((&*certificate, &*key));
+            let client = if certificate.exists() { Some((&*certificate, &*key)) } else { None };
             let read =
                 if verifies { TlsMaterial::from_files(&ca, client) } else { TlsMaterial::unverified(client) };
             read.context("its ca.pem, cert.pem and key.pem")

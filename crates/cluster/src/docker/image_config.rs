@@ -93,7 +93,7 @@ impl Engine {
                     return Some(StartTrial::PassesArguments);
                 } else if text.contains(BANNER) {
                     let has_ended = tokio::time::timeout(KEEPS_RUNNING_FOR, output.count()).await.is_ok();
-                    return (!has_ended).then_some(StartTrial::IgnoresArguments);
+                    return if has_ended { None } else { Some(StartTrial::IgnoresArguments) };
                 }
             }
         };

@@ -77,7 +77,9 @@ fn config(recipe: &Recipe, layer_digest: &str) -> serde_json::Value {
     let labels: serde_json::Map<_, _> =
         recipe.labels.iter().map(|(name, value)| ((*name).to_owned(), value.as_str().into())).collect();
     let mut env = vec!["PATH=/bin".to_owned()];
-    env.extend((!recipe.linked.is_empty()).then(|| format!("LD_LIBRARY_PATH=/{LIBRARIES}")));
+    if !recipe.linked.is_empty() {
+        env.push(format!("LD_LIBRARY_PATH=/{LIBRARIES}"));
+    }
     json!({
         "architecture": architecture(),
         "os": "linux",

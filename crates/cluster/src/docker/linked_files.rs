@@ -81,9 +81,13 @@ mod tests {
         };
         let mut elf = vec![0; 64 + 2 * 56];
         elf[..6].copy_from_slice(b"\x7fELF\x02\x01");
-        (elf[32], elf[54], elf[56]) = (64, 56, 2);
+        elf[32] = 64;
+        elf[54] = 56;
+        elf[56] = 2;
         assert!(files(&elf).unwrap().is_empty());
-        (elf[120], elf[120 + 8], elf[120 + 32]) = (3, 176, 9);
+        elf[120] = 3;
+        elf[120 + 8] = 176;
+        elf[120 + 32] = 9;
         elf.extend(b"/missing\0");
         assert!(matches!(files(&elf), Err(DockerError::NotStatic { .. })));
         assert!(files(&elf[..60]).unwrap().is_empty() && files(b"#!/bin/sh\n").unwrap().is_empty());

@@ -27,7 +27,7 @@ pub(super) async fn why_apart(address: &Address, info: &SystemInfo) -> Result<Op
                 let own_name = fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
                 let is_here = info.name.as_deref() == Some(own_name.trim())
                     && peer.is_some_and(|pid| network_and_root(&pid.to_string()) == network_and_root("self"));
-                (!is_here).then_some("the engine has a network or files of its own")
+                if is_here { None } else { Some("the engine has a network or files of its own") }
             }
         },
         _ => bail!("{OVERRIDE} must be `always` or `never`"),

@@ -59,7 +59,7 @@ impl Engine {
         let host = HostConfig {
             binds: Some(vec![format!("{name}:{}", RunnerContext::VOLUME)]),
             network_mode: Some("bridge".into()),
-            pid_mode: (!self.features.maps_users).then(|| "host".into()),
+            pid_mode: if self.features.maps_users { None } else { Some("host".into()) },
             cap_add: Some(vec!["SYS_NICE".into()]),
             // The tunnel carries secrets.
             log_config: Some(HostConfigLogConfig { typ: Some("none".into()), config: None }),

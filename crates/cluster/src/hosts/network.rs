@@ -131,7 +131,7 @@ fn try_host() -> io::Result<()> {
     let folder = tempfile::tempdir()?;
     let host = Network::start(folder.path())?.add_host(&["trial"])?;
     let status = host.command("/bin/sh".as_ref(), &folder.path().join("log"))?.args(["-c", ":"]).status()?;
-    status.success().then_some(()).ok_or_else(|| io::Error::other("a shell does not run in it"))
+    if status.success() { Ok(()) } else { Err(io::Error::other("a shell does not run in it")) }
 }
 
 fn way_out() -> String {

@@ -92,7 +92,7 @@ impl ChildProcess {
     }
 
     pub(crate) fn running_pid(&mut self) -> Option<u32> {
-        self.ended().is_none().then(|| self.pid())
+        if self.ended().is_none() { Some(self.pid()) } else { None }
     }
 
     /// "process 12 ended with exit code 1", once it has ended.
@@ -126,7 +126,9 @@ impl ChildProcess {
     /// Kills everything in the process's group, and reaps the process.
     pub fn destroy_group(&mut self) {
         // Once the process is reaped, its id may belong to another process.
-        if let Some(pid) = Pid::from_raw(self.pid() as i32).filter(|_| self.ended.is_none()) {
+        if self.ended.is_none()
+            && let Some(pid) = Pid::from_raw(self.pid() as i32)
+        {
             let _ = kill_process_group(pid, Posix::KILL);
         }
         self.destroy();

@@ -43,7 +43,7 @@ fn total_s() -> Option<f64> {
     };
     let names = read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
     let pids = names.filter(|name| name.parse::<u32>().is_ok());
-    Some(pids.filter_map(|pid| idle_seconds(&read(&pid, "stat")).filter(|_| gives_way(&pid))).sum())
+    Some(pids.filter_map(|pid| if gives_way(&pid) { idle_seconds(&read(&pid, "stat")) } else { None }).sum())
 }
 
 /// With the time of its ended children, so that the short processes of a build count. `None` at any other
@@ -53,7 +53,7 @@ fn idle_seconds(stat: &str) -> Option<f64> {
     // As `proc_pid_stat(5)` numbers them.
     let field = |number: usize| fields.get(number - 3).copied();
     let ticks: f64 = (14..=17).map(|number| field(number)?.parse::<f64>().ok()).sum::<Option<_>>()?;
-    (field(41)? == SCHED_IDLE || field(19)? == NICEST).then_some(ticks / TICKS_PER_SECOND)
+    if field(41)? == SCHED_IDLE || field(19)? == NICEST { Some(ticks / TICKS_PER_SECOND) } else { None }
 }
 
 #[cfg(test)]

@@ -93,7 +93,8 @@ impl LoopDisk {
             Err(rustix::io::Errno::INVAL) => {}
             unmounted => unmounted?,
         }
-        (self.image, self.has_failed) = (mount_image(copy, &self.at)?, false);
+        self.image = mount_image(copy, &self.at)?;
+        self.has_failed = false;
         Ok(())
     }
 }

@@ -217,7 +217,11 @@ fn left_below(mountinfo: &str, folder: &Path) -> Vec<PathBuf> {
         let at = PathBuf::from(unescaped(before.split(' ').nth(4)?));
         let mut after = after.split(' ');
         let is_in_memory = after.next() == Some("tmpfs") && after.next() == Some(SOURCE);
-        (at.starts_with(folder) && (is_in_memory || is_our_device(before.split(' ').nth(2)?))).then_some(at)
+        if at.starts_with(folder) && (is_in_memory || is_our_device(before.split(' ').nth(2)?)) {
+            Some(at)
+        } else {
+            None
+        }
     };
     mountinfo.lines().filter_map(ours).collect()
 }

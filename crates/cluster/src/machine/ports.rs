@@ -105,7 +105,7 @@ fn parse_port_range(text: &str) -> Option<RangeInclusive<u16>> {
     let mut ends = text.split_whitespace().map(str::parse);
     let low = ends.next()?.ok()?;
     let high = ends.next()?.ok()?;
-    (low <= high).then_some(low..=high)
+    if low <= high { Some(low..=high) } else { None }
 }
 
 #[cfg(test)]

@@ -139,11 +139,11 @@ impl Layout {
         let loaded = file.segments()?.iter().map(|segment| segment.p_offset + segment.p_memsz).max()?;
         let spare = image.len().checked_sub(SHIFTED_CLOCK.len() + size_of::<i64>())? as u64;
         let original = *image.get(function.st_value as usize..)?.first_chunk()?;
-        (loaded <= spare && function.st_size >= JUMP_BYTES).then_some(Self {
-            entry: function.st_value,
-            original,
-            spare,
-        })
+        if loaded <= spare && function.st_size >= JUMP_BYTES {
+            Some(Self { entry: function.st_value, original, spare })
+        } else {
+            None
+        }
     }
 
     fn redirected(&self) -> [u8; 8] {

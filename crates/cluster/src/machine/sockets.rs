@@ -54,7 +54,7 @@ fn inode_of(table: &str, local: SocketAddrV4, remote: SocketAddrV4) -> Option<u6
         // State, queues, timer, retransmits, user and timeout come between. A socket that no process holds
         // has inode 0.
         let inode = fields.nth(6)?.parse().ok()?;
-        (is_it && inode != 0).then_some(inode)
+        if is_it && inode != 0 { Some(inode) } else { None }
     })
 }
 

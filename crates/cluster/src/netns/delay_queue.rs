@@ -89,7 +89,7 @@ impl DelayQueue {
     /// The next packet that is due.
     pub fn due(&mut self, now_ns: u64) -> Option<u32> {
         let first = self.waiting.first_entry()?;
-        (first.key().0 <= now_ns).then(|| first.remove().0)
+        if first.key().0 <= now_ns { Some(first.remove().0) } else { None }
     }
 
     /// The time at which the next packet is due; `None` if no packet waits.

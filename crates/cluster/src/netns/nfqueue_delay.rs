@@ -143,7 +143,7 @@ fn packet(message: &Received<'_>) -> Option<Packet> {
     let id = u32::from_be_bytes(header.get(..4)?.try_into().ok()?);
     let arrives = header.get(6) == Some(&ARRIVING);
     let (source, bytes) = ip_header(find(10)?)?;
-    Some(Packet { id, from: arrives.then_some(source), bytes })
+    Some(Packet { id, from: if arrives { Some(source) } else { None }, bytes })
 }
 
 /// The source address and the length of a packet.

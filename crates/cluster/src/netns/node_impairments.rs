@@ -55,7 +55,8 @@ mod tests {
 
     #[test]
     fn each_node_gets_its_own_part_of_the_map() {
-        let [n1, n2] = ["n1", "n2"].map(NodeId::new);
+        let n1 = NodeId::new("n1");
+        let n2 = NodeId::new("n2");
         let address = |last| IpAddr::from([10, 0, 0, last]);
         let addresses = BTreeMap::from([(n1.clone(), address(1)), (n2.clone(), address(2))]);
         let map =

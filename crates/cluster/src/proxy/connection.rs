@@ -28,7 +28,7 @@ enum End {
 }
 
 pub async fn carry(line: Line, mut accepted: TcpStream) {
-    let _counted = (!line.is_probe).then(|| line.network.count(&line.from, &line.to));
+    let _counted = if line.is_probe { None } else { Some(line.network.count(&line.from, &line.to)) };
     let way = Direction::new(&line.network, &line.from, &line.to, line.is_probe);
     let mut there = Pump::new(way.clone());
     if !line.is_probe && !shake_hands(way.clone(), &mut there, &mut accepted).await {

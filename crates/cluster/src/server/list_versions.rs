@@ -40,7 +40,7 @@ pub fn list(cache: &Path, pins: &[Pin]) -> Vec<Listed> {
     let listed = all.into_iter().map(|(product, _, version)| {
         let path = Slot::new(cache, product, &version).binary();
         let pinned = pinned.iter().any(|pin| pin.product == product && pin.version == version);
-        let bundled = bundled::find(product, &version).filter(|_| pinned);
+        let bundled = if pinned { bundled::find(product, &version) } else { None };
         Listed { product, version, pinned, cached: bundled.or(path.is_file().then_some(path)) }
     });
     listed.collect()

@@ -126,7 +126,7 @@ fn check_version(text: &str, product: Product, version: &str) -> Result<(), Spec
         return Ok(());
     }
     let without_v = version.trim_start_matches(['v', 'V']);
-    let nearest = sound(without_v).then(|| format!("{product}@{without_v}"));
+    let nearest = if sound(without_v) { Some(format!("{product}@{without_v}")) } else { None };
     Err(SpecError::Version { text: text.to_owned(), product, version: version.to_owned(), nearest })
 }
 

@@ -84,7 +84,7 @@ fn explicit(spec: &ServerSpec, product: Product, path: &Path) -> Result<ServerBi
 pub fn on_path(product: Product, search_path: &OsStr) -> Option<(PathBuf, String)> {
     let path = find_in_path(product.binary(), search_path)?;
     let (found, version) = query_version(product.name(), &path).ok()?;
-    (found == product).then_some((path, version))
+    if found == product { Some((path, version)) } else { None }
 }
 
 fn use_own(

@@ -145,7 +145,8 @@ impl Collector {
             tokio::time::sleep(EVERY).await;
             let now = self.waiting().into_iter().max().unwrap_or(0);
             if now != fullest {
-                (fullest, since) = (now, Instant::now());
+                fullest = now;
+                since = Instant::now();
             }
         }
         let waiting = self.waiting();

@@ -137,7 +137,7 @@ listener "tcp" {{ address = "{api}", cluster_address = "{cluster}", tls_disable 
         let has_ended = || async {
             let response = operator.call(Method::GET, "sys/mounts", None).await.map_err(String::from)?;
             let is_replaced = response.status == 403 || response.errors().contains("sealed");
-            is_replaced.then_some(()).ok_or_else(|| "it has its own store".to_owned())
+            if is_replaced { Ok(()) } else { Err("it has its own store".to_owned()) }
         };
         wait_until("the restore has ended", WITHIN, EVERY, has_ended).await.context("the snapshot")
     }

@@ -86,7 +86,10 @@ impl KmsFront {
         let token = header(head, "x-vault-token");
         let path = head.uri.path();
         let refused = Ok((403, json!({ "errors": ["permission denied"] })));
-        let Some(path) = path.strip_prefix("/v1/").filter(|_| !token.is_empty()) else { return refused };
+        if token.is_empty() {
+            return refused;
+        }
+        let Some(path) = path.strip_prefix("/v1/") else { return refused };
         // A namespace may as well be the beginning of the path.
         let parts = header(head, "x-vault-namespace").split('/').chain(path.split('/'));
         let parts: Vec<_> = parts.filter(|part| !part.is_empty()).collect();

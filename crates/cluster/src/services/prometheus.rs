@@ -259,7 +259,9 @@ impl Prometheus {
                 let mut targets = asked?;
                 for target in &mut targets {
                     let key = (target.job.clone(), target.url.clone());
-                    were_up.extend(target.is_up.then(|| key.clone()));
+                    if target.is_up {
+                        were_up.insert(key.clone());
+                    }
                     target.is_up = were_up.contains(&key);
                 }
                 let since = if targets.is_empty() { &mut responded } else { &mut discovered };

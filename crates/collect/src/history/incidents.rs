@@ -91,7 +91,9 @@ fn periods(changes: &[Change], until: i64) -> Vec<Period> {
         for &Change { node, scrape, .. } in moment {
             responding.retain(|process, _| process.node != node);
             targets.remove(&node);
-            targets.extend((scrape != Scrape::None).then_some(node));
+            if scrape != Scrape::None {
+                targets.insert(node);
+            }
             if let Scrape::Shows(role, started) = scrape {
                 let known = starts.entry(node).or_insert(started);
                 if started.abs_diff(*known) > START_WAVERS_S {
@@ -140,7 +142,7 @@ pub fn history(changes: &[Change], until: i64, step: i64, voters: Voters) -> Opt
         && (last.responding.len() >= needed || 2 * complete_s > length(periods));
     let mut ends = last_seen.clone();
     ends.retain(|process, _| sees_all_nodes && !last.responding.contains_key(process));
-    let restarts = sees_all_nodes.then_some(ends.len() as u32);
+    let restarts = if sees_all_nodes { Some(ends.len() as u32) } else { None };
 
     let first_complete = periods.iter().find(|period| period.responding.len() >= needed).unwrap_or(last);
     let may_hide_leader = |period: &Period| {
@@ -175,7 +177,7 @@ pub fn history(changes: &[Change], until: i64, step: i64, voters: Voters) -> Opt
         sees_all_nodes,
         leader_changes,
         restarts,
-        seals: sees_all_nodes.then_some(seals.len() as u32),
+        seals: if sees_all_nodes { Some(seals.len() as u32) } else { None },
         leases: None,
         incidents,
     })
@@ -233,7 +235,11 @@ fn changes_of_leader(
                 ends.remove(&leader);
                 Some(Event::LeaderLost)
             } else {
-                (!responds(&periods[last_led + 1]) && length(gap) <= election_s).then_some(Event::LeaderHung)
+                if !responds(&periods[last_led + 1]) && length(gap) <= election_s {
+                    Some(Event::LeaderHung)
+                } else {
+                    None
+                }
             };
             let seen =
                 gap.iter().filter(|period| !period.responding.is_empty() || all_ended && period.targets > 0);
@@ -242,7 +248,8 @@ fn changes_of_leader(
             found.doubtful_s += length(gap) - outage_s;
         }
         found.unobserved_s += length(gap) - outage_s;
-        (leader, last_led) = (next, index);
+        leader = next;
+        last_led = index;
     }
     Some(found)
 }

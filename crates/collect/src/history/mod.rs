@@ -115,7 +115,9 @@ async fn extent(prometheus: &Prometheus, up: &str, now: i64) -> Result<(i64, i64
     );
     for end in [&now].into_iter().chain(hours.last()) {
         let scrapes = prometheus.last_hour(up, *end).await?;
-        if let Some(&newest) = times(&scrapes).last().filter(|_| scrape_interval(&scrapes).is_some()) {
+        if let Some(&newest) = times(&scrapes).last()
+            && scrape_interval(&scrapes).is_some()
+        {
             return Ok((hours.first().unwrap_or(&now) - 3600, newest, scrapes));
         }
     }

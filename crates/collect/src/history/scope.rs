@@ -100,7 +100,7 @@ impl Scope {
         self.instances = values(&series, "instance");
         self.common = series[0].clone();
         self.common.retain(|label, value| series.iter().all(|labels| labels.get(label) == Some(value)));
-        let site = self.common.contains_key("exported_cluster").then_some("cluster");
+        let site = if self.common.contains_key("exported_cluster") { Some("cluster") } else { None };
         for label in ["job", "namespace"].into_iter().chain(site) {
             values(&series, label).iter().for_each(|value| self.add(matcher(label, value)));
         }

@@ -33,11 +33,11 @@ pub fn replace_agent_secrets(file: &mut EditedFile) {
         for option in stanza.entries().into_iter().filter(|option| option.name() == "contents") {
             let (span, Some(text)) = (option.value_span.clone(), option.value.text()) else { continue };
             let written = file.text[span.clone()].trim_end();
-            match written.find('\n').zip(written.rfind('\n')).filter(|_| written.starts_with("<<")) {
-                Some((first, last)) => {
+            match written.find('\n').zip(written.rfind('\n')) {
+                Some((first, last)) if written.starts_with("<<") => {
                     parts.extend(by_line(&written[first..last], span.start + first, stanza))
                 }
-                None => {
+                _ => {
                     let new = Some(without_text(&text, stanza)).filter(|new| *new != text);
                     // HCL reads no escapes after `${`.
                     parts.extend(new.map(|new| (span, json!(new).to_string().replace("${", "$ {"))));

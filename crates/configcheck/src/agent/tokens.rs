@@ -23,7 +23,7 @@ pub(super) struct Token<'t> {
 
 impl<'t> Token<'t> {
     pub fn string(&self) -> Option<&'t str> {
-        (self.kind == Kind::Quoted).then(|| self.text.trim_matches(['"', '`']))
+        if self.kind == Kind::Quoted { Some(self.text.trim_matches(['"', '`'])) } else { None }
     }
 }
 

@@ -65,7 +65,9 @@ fn may_check_nodes(section: &Section) -> bool {
 
 fn classify(before: &[&str], word: &str) -> (Position, Effect) {
     use {Effect::*, Position::*};
-    if let Some(test) = open_test(before).filter(|_| word != "}") {
+    if let Some(test) = open_test(before)
+        && word != "}"
+    {
         return classify_in_test(test, word);
     }
     let (Some(&first), Some(&previous)) = (before.first(), before.last()) else { return (Text, Result) };
@@ -111,7 +113,7 @@ fn open_test<'w>(before: &'w [&'w str]) -> Option<&'w [&'w str]> {
         return Some(test);
     }
     let brace = before.iter().rposition(|word| is_in("{ !{ }", word))?;
-    (before[brace] != "}").then(|| &before[brace + 1..])
+    if before[brace] != "}" { Some(&before[brace + 1..]) } else { None }
 }
 
 fn classify_in_test(test: &[&str], word: &str) -> (Position, Effect) {

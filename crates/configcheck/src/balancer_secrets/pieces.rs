@@ -109,10 +109,14 @@ impl<'t> Public<'t> {
             }
             let key = rest.split(|letter: char| !letter.is_ascii_alphanumeric() && !"+/=".contains(letter));
             let key_length = key.take(keys.contains(&at).into()).map(str::len).sum::<usize>();
-            let (length, alphabet) = if let Some(length) = length_of(&USER_INFO).filter(|_| follows_scheme) {
+            let (length, alphabet) = if let Some(length) = length_of(&USER_INFO)
+                && follows_scheme
+            {
                 host_start = Some(at + length);
                 (length - 1, Some(Alphabet::Plain))
-            } else if let Some(length) = length_of(&HOST).filter(|_| is_host) {
+            } else if let Some(length) = length_of(&HOST)
+                && is_host
+            {
                 (length, None)
             } else if let Some(length) = self.syntax_length(written, at) {
                 (length, None)
@@ -155,7 +159,7 @@ impl<'t> Public<'t> {
         let Some(groups) = ENVIRONMENT.captures(rest) else { return matched(&HAPROXY_VARIABLE, rest) };
         // HAProxy expands a variable only in double quotes. A password can have a `$` there by mistake.
         let is_meant = !groups[1].contains(char::is_lowercase) || self.names.contains(&groups[1]);
-        (rest.starts_with("${") || before.contains('"') && is_meant).then(|| groups[0].len())
+        if rest.starts_with("${") || before.contains('"') && is_meant { Some(groups[0].len()) } else { None }
     }
 
     fn is_public(&self, word: &Word, piece: &str) -> bool {

@@ -27,8 +27,8 @@ fn within(hcl: &Hcl, path: &Path, config: &Config, checked: &mut Checked) {
         within(&entry.value, path, config, checked);
         let is_scalar = matches!(entry.value, Hcl::Scalar(_));
         let is_assigned = matches!(entry.form, Form::Assigned | Form::AssignedQuoted);
-        let same = is_assigned.then(|| spellings.insert((&entry.key, entry.form), entry.line)).flatten();
-        let replaced = is_scalar.then(|| scalars.insert(&entry.key, entry.line)).flatten();
+        let same = if is_assigned { spellings.insert((&entry.key, entry.form), entry.line) } else { None };
+        let replaced = if is_scalar { scalars.insert(&entry.key, entry.line) } else { None };
         let Some(first) = same.or(replaced) else { continue };
         let (severity, effect) =
             match (same.is_some() && config.release.is_since(Product::Vault, [1, 21, 0]), is_scalar) {

@@ -29,7 +29,9 @@ pub fn kinds(config: &Config, checked: &mut Checked) {
                 let what = format!("the template of `{}` calls a function that the server lacks", known.name);
                 checked.error(Code::BadValue, setting.at, what, format!("write `{meant}`"));
             }
-            if let Some(wanted) = wanted(known.kind, stanza, setting).filter(|_| !setting.has_template()) {
+            if let Some(wanted) = wanted(known.kind, stanza, setting)
+                && !setting.has_template()
+            {
                 let what = format!("the server refuses this value of `{}`", known.name);
                 checked.error(Code::BadValue, setting.at, what, format!("write {wanted}"));
             }
@@ -106,10 +108,10 @@ fn wanted(kind: Kind, stanza: &Stanza, setting: Setting) -> Option<String> {
                 Section::Top => words.contains(&text.trim().to_lowercase().as_str()),
                 _ => words.contains(&text.as_str()),
             });
-            return (!fits).then(|| format!("one of {}", words.join(", ")));
+            return if fits { None } else { Some(format!("one of {}", words.join(", "))) };
         }
     };
-    (!fits).then(|| wanted.to_owned())
+    if fits { None } else { Some(wanted.to_owned()) }
 }
 
 /// These options take the content of a file, and have siblings that take its path.

@@ -53,7 +53,7 @@ fn replacements(option: &Attribute, public: Public, strings: &[Range<usize>]) ->
     let span = &option.value_span;
     let replaced = |(value, span): (&serde_json::Value, &Range<usize>)| {
         let new = values::without_secrets(public, value);
-        (new != *value).then(|| (span.clone(), new.to_string()))
+        if new != *value { Some((span.clone(), new.to_string())) } else { None }
     };
     if let Hcl::Scalar(value) = &option.value {
         return replaced((value, span)).into_iter().collect::<Vec<_>>();

@@ -16,7 +16,7 @@ pub fn cases(release: &str) -> Vec<Case> {
         let fields: Vec<_> = line.split('|').map(str::trim).collect();
         let text = fields[2..].chunks(2).fold(SOUND.to_owned(), |text, edit| edited(text, edit[0], edit[1]));
         let applies = fields[0].split(' ').any(|start| release.starts_with(start));
-        applies.then_some(Case { line, findings: fields[1], text })
+        if applies { Some(Case { line, findings: fields[1], text }) } else { None }
     };
     let lines = include_str!("cases.txt").lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
     lines.filter_map(case).collect()

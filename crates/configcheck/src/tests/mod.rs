@@ -34,9 +34,9 @@ fn each_case_has_its_findings_and_no_others() {
     for release in ["vault@1.19.0", "vault@1.21.4", "vault@2.0.1", "openbao@2.6.2", "openbao@2.7.2"] {
         for case in cases(release) {
             let found = names(&try_check(release, &[&case.text]).unwrap());
-            wrong.extend(
-                (found != case.findings).then(|| format!("{release} has `{found}` for {}", case.line)),
-            );
+            if found != case.findings {
+                wrong.push(format!("{release} has `{found}` for {}", case.line));
+            }
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));

@@ -16,7 +16,7 @@ pub(super) fn balancer(connection: &Connection, nodes: &[DiscoveredNode]) -> Opt
         let endpoint = connection.endpoint_at(&node.api_addr);
         node.api_addr == given.url || endpoint.is_ok_and(|endpoint| endpoint.address == given.address)
     };
-    (!nodes.iter().any(is_given)).then(|| given.url.clone())
+    if nodes.iter().any(is_given) { None } else { Some(given.url.clone()) }
 }
 
 /// Adds the scenario's reads and writes through the service `balancer`, if the file has one, and says what
@@ -48,7 +48,7 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
         names.push(format!("{} at {rate}", scenario.load_name(load)));
     }
     scenario.hold_faults_for_slow_observers();
-    (!names.is_empty()).then(|| format!("added load: {}", names.join(", ")))
+    if names.is_empty() { None } else { Some(format!("added load: {}", names.join(", "))) }
 }
 
 #[cfg(test)]

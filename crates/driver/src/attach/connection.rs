@@ -139,7 +139,8 @@ impl Connection {
         [ca_cert, token_file]: [Option<&Path>; 2],
         notify: &mut dyn FnMut(&str),
     ) -> Result<(Self, String), CommandError> {
-        let variable = |name: &str| variable_of_this_process(name).filter(|_| !name.ends_with("_NAMESPACE"));
+        let variable =
+            |name: &str| if name.ends_with("_NAMESPACE") { None } else { variable_of_this_process(name) };
         let addr = addr.map(str::to_owned).or_else(|| Some(first_set(&variable, "ADDR")?.1));
         let addr = addr.as_deref().and_then(api_address).ok_or_else(|| {
             usage(
@@ -275,7 +276,7 @@ pub(super) fn api_address(text: &str) -> Option<String> {
         && url.password().is_none()
         && url.query().is_none()
         && url.fragment().is_none();
-    fine.then(|| url.as_str().trim_end_matches('/').to_owned())
+    if fine { Some(url.as_str().trim_end_matches('/').to_owned()) } else { None }
 }
 
 #[cfg(test)]

@@ -140,7 +140,7 @@ fn running_nodes(nodes: &Value, asked: &str) -> Option<Vec<DiscoveredNode>> {
     let nodes = nodes.as_array().filter(|nodes| !nodes.is_empty())?;
     let own = |node: &Value, field: &str| {
         let is_own = nodes.iter().filter(|other| other[field] == node[field]).count() == 1;
-        node[field].as_str().filter(|_| is_own).map(str::to_owned)
+        if is_own { node[field].as_str().map(str::to_owned) } else { None }
     };
     let names: Option<Vec<String>> =
         nodes.iter().map(|node| own(node, "hostname").filter(|id| is_id(id))).collect();

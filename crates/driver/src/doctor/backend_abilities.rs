@@ -30,7 +30,13 @@ pub fn ability_table(diagnoses: &[Diagnosis]) -> Vec<AbilityRow> {
         docker: match ability {
             Ability::ShiftClock if lacks(CONTAINER_CLOCK) => None,
             _ if lacks(ability.name()) => None,
-            _ => has_docker.then(|| capabilities::of_docker(ability)),
+            _ => {
+                if has_docker {
+                    Some(capabilities::of_docker(ability))
+                } else {
+                    None
+                }
+            }
         },
     };
     Ability::ALL.into_iter().map(row).collect()

@@ -29,7 +29,8 @@ pub(super) fn add(all: &mut Vec<Diagnosis>, place: usize) {
     if let Some(row) = all.iter_mut().find(|row| row.name == PACKETS && row.state == State::Missing)
         && lacks(Ability::CutPeers).is_none()
     {
-        (row.state, row.way_out) = (State::Works, None);
+        row.state = State::Works;
+        row.way_out = None;
         row.detail = "nftables, from a container beside each node; not tried".into();
     }
 }

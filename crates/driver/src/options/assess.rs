@@ -95,7 +95,7 @@ fn parse_slo(text: &str) -> Result<f64, &'static str> {
 fn parse_limit(text: &str) -> Result<Span, String> {
     let limit = text.parse::<Span>().map_err(|error| error.to_string())?;
     let fits = (Span::from_secs(120)..=Span::from_secs(86_400)).contains(&limit);
-    fits.then_some(limit).ok_or_else(|| "write a time from 2m, which one drill needs, to 1d".to_owned())
+    if fits { Ok(limit) } else { Err("write a time from 2m, which one drill needs, to 1d".to_owned()) }
 }
 
 #[cfg(test)]

@@ -159,7 +159,8 @@ mod tests {
         let run = kill_run().build();
         let scenario = &run.info.scenario;
         let (mut result, charts) = vaultquake_judge::verdict::judge_and_picture(&run);
-        (result.control.cpu_s.other, result.control.cpu_s.steal) = (60.0, 0.0);
+        result.control.cpu_s.other = 60.0;
+        result.control.cpu_s.steal = 0.0;
         let foreign_cores = |seconds| {
             let saved = kill_run().event(0.0, Event::IdleCpu { seconds }).build();
             let mut admission = Admission::new(None);

@@ -156,7 +156,9 @@ pub fn put_on_twin(
     SuiteEntry { item, planned, estimate, .. }: &mut SuiteEntry,
     twin: &Arc<dyn ClusterDescription>,
 ) -> Result<()> {
-    if let Some(own) = twin.spec().server.as_ref().filter(|_| twin.is_whole()) {
+    if twin.is_whole()
+        && let Some(own) = &twin.spec().server
+    {
         let named = item.upgrade.as_ref().map(|pair| &pair.from).or(item.server.as_ref());
         if let Some(named) = named.filter(|named| *named != own) {
             bail!("the suite runs it on {named}, and your cluster runs {own}");

@@ -89,8 +89,11 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let within = typed.length;
     let typed = &RunOptions { length: None, ..typed.clone() };
     let cluster = TwinOfRun::read(typed, &terminal, &interrupts)?;
-    let against = (!typed.against.is_empty())
-        .then(|| Baseline::read(typed.against.clone(), typed, &terminal, &interrupts));
+    let against = if typed.against.is_empty() {
+        None
+    } else {
+        Some(Baseline::read(typed.against.clone(), typed, &terminal, &interrupts))
+    };
     let mut baseline = against.transpose()?.map(|earlier| earlier.with_edits_of(&cluster));
     let mut plan = plan_for(&cluster, suite, is_built_in, &terminal).map_err(usage)?;
     plan.suite.within = within.unwrap_or(plan.suite.within);
@@ -236,7 +239,9 @@ fn describe(plan: &Plan, detail: Detail) -> String {
         let about = rounded(entry.estimate).to_string();
         let line = format!("about {about:>6}  {:<16} {}", entry.item.group, entry.item);
         // A scenario is listed once, even if it was to run several times.
-        late.extend((!late.contains(&line)).then_some(line));
+        if !late.contains(&line) {
+            late.push(line);
+        }
     }
     text += &section(detail, "not tonight: not enough time", late);
     let unless = if plan.policy.uses_spare_time { ", unless time is left" } else { "" };

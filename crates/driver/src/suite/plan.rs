@@ -130,7 +130,7 @@ impl LoadedSuite {
         for items in &mut self.groups {
             let mut seen = BTreeSet::new();
             items.retain_mut(|(item, planned)| {
-                item.upgrade = planned.scenario.replaces_versions().then(|| pair.clone());
+                item.upgrade = if planned.scenario.replaces_versions() { Some(pair.clone()) } else { None };
                 seen.insert(item.to_string())
             });
         }
@@ -176,7 +176,9 @@ impl LoadedSuite {
                     later => format!("it is scheduled in {later} nights"),
                 };
                 left_out.push(LeftOut { item: item.clone(), reason: LeftOutFor::Rotation, why });
-                spare.extend(self.policy.uses_spare_time.then(|| (turn, entry(0))));
+                if self.policy.uses_spare_time {
+                    spare.push((turn, entry(0)));
+                }
             }
         }
         let (tonight, left_out) = each_once(tonight, left_out);

@@ -60,7 +60,8 @@ impl SuiteRunner {
         evidence.against = baseline.as_ref().map(|_| Vec::new());
         evidence.edits.extend(baseline.iter().flat_map(|baseline| baseline.edits.clone()));
         evidence.edits.extend(history.other_names());
-        (queue.spare, queue.has_baseline) = (spare, baseline.is_some());
+        queue.spare = spare;
+        queue.has_baseline = baseline.is_some();
         let past_runs = find_past_runs(&options.out).0;
         let admission = Admission::new(options.jobs);
         let report = SuiteReport {
@@ -183,9 +184,10 @@ impl SuiteRunner {
     fn run_alone(&mut self, entry: SuiteEntry, interrupts: &Interrupts) {
         let alone = &ParallelRuns::none();
         let launched = launch(&self.launcher, &entry, alone, interrupts);
-        if let Some(Baseline { launcher, .. }) = self.baseline.as_ref().filter(|_| {
-            launched.as_ref().is_ok_and(|run| run.measured.is_some()) && self.queue.takes_turns(&entry)
-        }) {
+        if let Some(Baseline { launcher, .. }) = &self.baseline
+            && launched.as_ref().is_ok_and(|run| run.measured.is_some())
+            && self.queue.takes_turns(&entry)
+        {
             self.terminal.line(&format!("{} with the earlier files", entry.item));
             let mut entry = entry.clone();
             let fitted = put_on_twin(&mut entry, &launcher.cluster.twin).map_err(String::from);

@@ -77,10 +77,11 @@ impl Credential {
                     .with("role_id", role.id.at(&["data", "role_id"]));
                 // A role can be set to need no secret id.
                 let control = session.send(login.clone().with("secret_id", "wrong"))?;
-                return control
-                    .response
-                    .is_refusal()
-                    .then(|| (login.with("secret_id", secret), vec![control.id]));
+                return if control.response.is_refusal() {
+                    Some((login.with("secret_id", secret), vec![control.id]))
+                } else {
+                    None
+                };
             }
         };
         Some((request, Vec::new()))
@@ -133,7 +134,8 @@ impl Credential {
                     && arguments.get("role_name") == self.origin.request.arguments.get("role_name")
             }
         };
-        let parent = self.origin.request.token.as_ref().filter(|_| !operation.path.ends_with("-orphan"));
+        let parent =
+            if operation.path.ends_with("-orphan") { None } else { self.origin.request.token.as_ref() };
         let is_child = self.origin.request.operation.path.starts_with("auth/token/create")
             && *self.origin.response.at(&["auth", "orphan"]) == false
             && parent.is_some_and(|parent| names(parent.step));

@@ -58,7 +58,9 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
         let mut request = Request::of(operation.clone());
         if effect.inherits {
             let fields = &session.description.0.get(operation)?.fields;
-            arguments.keys().all(|name| fields.contains_key(name)).then_some(())?;
+            if !arguments.keys().all(|name| fields.contains_key(name)) {
+                return None;
+            }
             request.arguments = cause.request.arguments.clone();
             request.arguments.retain(|name, _| fields.contains_key(name));
         }

@@ -62,7 +62,9 @@ pub fn check_keys(session: &mut Session, list: &Exchange) -> Option<()> {
             Case::new(Law::Lists, format!("{operation} names what is not there")).given(&[read.id]);
         if is_folder {
             let folder = session.send(request.redirected(&Operation::new(Method::List, &object.path))?)?;
-            folder.response.is_refusal().then_some(())?;
+            if !folder.response.is_refusal() {
+                return None;
+            }
             case = case.given(&[folder.id]).when(Condition::as_seen(listed, &session.player.responses));
         }
         session.suspect_after_pause(case, list.id);

@@ -112,7 +112,11 @@ fn reads_back(session: &mut Session, write: &Exchange, before: &Exchange, after:
         let read = after.response.at(&["data"]).get(name)?;
         session.tally.checked(Law::ReadsBack);
         let is_ignored = is_ignored(written, before.response.at(&["data", name]), read);
-        (is_ignored && !VOCABULARY.excepts(Law::ReadsBack, operation, name)).then_some((name, written))
+        if is_ignored && !VOCABULARY.excepts(Law::ReadsBack, operation, name) {
+            Some((name, written))
+        } else {
+            None
+        }
     })?;
     // Another field of the request may have overruled this one, so it is written once more on its own.
     let alone = session.send(session.generator.narrowed(&write.request, name))?;

@@ -28,27 +28,31 @@ pub fn scenario(case: &Case) -> String {
     }
     // A stop says in advance how long it lasts.
     let absence = SECONDS_PER_FAULT + SECONDS_PER_REQUEST * case.steps.len() as f64;
-    for (step, number) in case.steps.iter().zip(1..).filter(|_| case.race.is_none()) {
-        match step.action {
-            Action::Event(Event::Restart) => add("restart: all", SECONDS_PER_FAULT),
-            Action::Event(Event::Failover) => add("step-down: leader", SECONDS_PER_FAULT),
-            Action::Event(Event::Snapshot) => add("snapshot: before, as: operator", 1.0),
-            Action::Event(Event::Restore) => add("restore: before, as: operator", SECONDS_PER_FAULT / 2.0),
-            Action::Event(Event::StandbyStops) => {
-                add(&format!("kill: follower, heal_after: {absence:.0}s"), 1.0)
+    if case.race.is_none() {
+        for (step, number) in case.steps.iter().zip(1..) {
+            match step.action {
+                Action::Event(Event::Restart) => add("restart: all", SECONDS_PER_FAULT),
+                Action::Event(Event::Failover) => add("step-down: leader", SECONDS_PER_FAULT),
+                Action::Event(Event::Snapshot) => add("snapshot: before, as: operator", 1.0),
+                Action::Event(Event::Restore) => {
+                    add("restore: before, as: operator", SECONDS_PER_FAULT / 2.0)
+                }
+                Action::Event(Event::StandbyStops) => {
+                    add(&format!("kill: follower, heal_after: {absence:.0}s"), 1.0)
+                }
+                _ => {}
             }
-            _ => {}
+            let seconds = match step.action {
+                Action::Wait(time) => time.as_secs_f64(),
+                Action::Event(Event::StandbyReturns) => absence + SECONDS_PER_FAULT,
+                _ => 0.0,
+            };
+            let is_standby = step.request().is_some_and(|request| request.node == Role::Standby);
+            add(
+                &run(number, number, if is_standby { "follower" } else { "leader" }),
+                seconds + SECONDS_PER_REQUEST,
+            );
         }
-        let seconds = match step.action {
-            Action::Wait(time) => time.as_secs_f64(),
-            Action::Event(Event::StandbyReturns) => absence + SECONDS_PER_FAULT,
-            _ => 0.0,
-        };
-        let is_standby = step.request().is_some_and(|request| request.node == Role::Standby);
-        add(
-            &run(number, number, if is_standby { "follower" } else { "leader" }),
-            seconds + SECONDS_PER_REQUEST,
-        );
     }
     let (log, workload) = match case.topology() {
         Topology::ShortLog => (format!(", trailing_logs: {SHORT_LOG}"), "kv2.write"),

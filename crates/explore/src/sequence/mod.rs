@@ -132,7 +132,11 @@ impl Sequence<'_, '_> {
     }
 
     fn go_on(&self) -> Option<()> {
-        (Instant::now() < self.deadline && self.session.player.breakdown.is_none()).then_some(())
+        if Instant::now() < self.deadline && self.session.player.breakdown.is_none() {
+            Some(())
+        } else {
+            None
+        }
     }
 
     fn mounts(&self) -> &'static [Mount] {
@@ -152,9 +156,12 @@ impl Sequence<'_, '_> {
             self.session.send(device.with("options", json!({ "file_path": "discard" })));
         }
         let is_in_namespace = self.chance(namespace_percent) && self.can_have_namespace();
-        let namespace = is_in_namespace.then(|| self.create_namespace()).flatten();
+        let namespace = if is_in_namespace { self.create_namespace() } else { None };
         self.mount();
-        if let Some(Mount(path)) = self.mounts().first().filter(|_| namespace.is_none() && self.chance(60)) {
+        if let Some(Mount(path)) = self.mounts().first()
+            && namespace.is_none()
+            && self.chance(60)
+        {
             let quota = quotas::quota(Method::Post).with("path", path.as_str()).with("rate", json!(100_000));
             self.session.send(if path.starts_with("auth/") { quota.with("role", "alpha") } else { quota });
         }

@@ -17,7 +17,11 @@ impl Sequence<'_, '_> {
 
     pub(super) fn create_namespace(&mut self) -> Option<Exchange> {
         let has_seal = self.theme == Theme::Namespace;
-        let seal = has_seal.then(|| ("seal", "seal \"shamir\" { shares = 1, threshold = 1 }".into()));
+        let seal = if has_seal {
+            Some(("seal", "seal \"shamir\" { shares = 1, threshold = 1 }".into()))
+        } else {
+            None
+        };
         let created = self.operate_namespace(Method::Post, "", seal)?;
         self.unseal(&created);
         self.session.namespace = Some(NAMESPACE);

@@ -122,7 +122,9 @@ impl<'a> Sequence<'_, 'a> {
     /// Deletes what a request has written, which is by now so odd that little else would work with it.
     fn discard(&mut self, write: &Request) -> Option<Exchange> {
         let Operation { method, path } = &write.operation;
-        (method.has_body() && self.session.description.has(Method::Delete, path)).then_some(())?;
+        if !method.has_body() || !self.session.description.has(Method::Delete, path) {
+            return None;
+        }
         self.judge(write.redirected(&Operation::new(Method::Delete, path))?)
     }
 
@@ -237,7 +239,7 @@ impl<'a> Sequence<'_, 'a> {
             request.token = self.session.generator.product("client_token", false);
         }
         let wrap_seconds = if self.session.generator.short_lived { SHORT_TTL_SECONDS } else { 3600 };
-        request.wrap_seconds = self.chance(4).then_some(wrap_seconds);
+        request.wrap_seconds = if self.chance(4) { Some(wrap_seconds) } else { None };
         self.judge(request)
     }
 

@@ -173,7 +173,9 @@ impl Rewriting {
         let login = match kind {
             _ if in_pod => {
                 let change = format!("it logs in with its service account; the file's method is {kind}");
-                self.changes.extend((kind != "kubernetes").then_some(change));
+                if kind != "kubernetes" {
+                    self.changes.push(change);
+                }
                 format!(
                     "type = \"kubernetes\"\nmount_path = {mount}\nconfig = {{\nrole = {}\n",
                     json!(at.role)

@@ -76,7 +76,13 @@ impl<'t> Sections<'t> {
                 let from = line.words.iter().skip_while(|word| **word != "from").nth(1);
                 let defaults = match from {
                     Some(name) => named_defaults.get(name).copied(),
-                    None => last_defaults.filter(|_| is_in("frontend listen backend", line.word(0))),
+                    None => {
+                        if is_in("frontend listen backend", line.word(0)) {
+                            last_defaults
+                        } else {
+                            None
+                        }
+                    }
                 };
                 if line.word(0) == "defaults" {
                     last_defaults = Some(sections.len());
@@ -122,7 +128,9 @@ impl<'t> Sections<'t> {
                 let help = format!("name a backend with `section`: {}", self.names("backend"));
                 return Err(ConfigError::new(line.number, "this backend is not in the file", help));
             };
-            used.extend(seen.insert(*backend).then_some(backend));
+            if seen.insert(*backend) {
+                used.push(*backend);
+            }
         }
         Ok(used)
     }
@@ -183,7 +191,7 @@ fn words(line: &str) -> Option<Vec<&str>> {
         start.get_or_insert(at);
     }
     words.extend(start.map(|start| &line[start..end]));
-    quote.is_none().then_some(words)
+    if quote.is_none() { Some(words) } else { None }
 }
 
 #[cfg(test)]

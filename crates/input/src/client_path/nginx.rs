@@ -160,7 +160,9 @@ impl Rewriting<'_> {
         };
         let mut lines = vec![format!("proxy_pass {scheme}nodes;")];
         if has_tls {
-            lines.extend(self.route.is_stream().then(|| "proxy_ssl on;".to_owned()));
+            if self.route.is_stream() {
+                lines.push("proxy_ssl on;".to_owned());
+            }
             let trust = format!("trusted_certificate {CA_FILE}");
             let options = [&format!("protocols {PROTOCOLS}"), "verify on", "name localhost", &trust];
             lines.extend(options.map(|option| format!("proxy_ssl_{option};")));

@@ -53,7 +53,8 @@ impl Directive {
                 _ => {
                     let Some((word, taken)) = word(rest) else { return error("a closing quote is missing") };
                     if next.words.is_empty() {
-                        (next.line, next.span.start) = (line, at);
+                        next.line = line;
+                        next.span.start = at;
                     }
                     next.words.push(word.to_owned());
                     next.word_spans.push(at..at + taken);
@@ -115,7 +116,7 @@ fn word(text: &str) -> Option<(&str, usize)> {
         }
         previous = character;
     }
-    quote.is_none().then_some((text, text.len()))
+    if quote.is_none() { Some((text, text.len())) } else { None }
 }
 
 #[cfg(test)]

@@ -39,9 +39,11 @@ impl<'d> NginxRoute<'d> {
         };
         let named = || routes.iter().filter(|it| section.is_none_or(|name| name == it.target()));
         let Some(best) = named().rev().max_by_key(|it| (it.rank(), it.ends_tls())) else {
-            return Err(match section.filter(|_| !routes.is_empty()) {
-                Some(name) => ConfigError::new(0, format!("no `proxy_pass` leads to `{name}`"), help()),
-                None => ConfigError::new(
+            return Err(match section {
+                Some(name) if !routes.is_empty() => {
+                    ConfigError::new(0, format!("no `proxy_pass` leads to `{name}`"), help())
+                }
+                _ => ConfigError::new(
                     0,
                     "it has no `proxy_pass`",
                     "`include` is not followed; name the file that has it",

@@ -56,7 +56,7 @@ pub(super) fn left_out(names: &[String]) -> Option<String> {
     let mut seen = std::collections::BTreeSet::new();
     let names: Vec<_> =
         names.iter().filter(|name| seen.insert(*name)).map(|name| format!("`{name}`")).collect();
-    (!names.is_empty()).then(|| format!("left out: {}", names.join(", ")))
+    if names.is_empty() { None } else { Some(format!("left out: {}", names.join(", "))) }
 }
 
 /// The change to list if a file has fewer servers than there are nodes. More are usually an error.

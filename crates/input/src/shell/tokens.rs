@@ -50,7 +50,9 @@ pub fn tokens(script: &str) -> Tokens {
             }
         } else if operator == Some("\n") {
             let length = take_heredocs(&mut found.all[line_start..], &rest[1..], line + 1);
-            found.all.extend((!is_in_test).then_some((Token::Operator("\n"), line)));
+            if !is_in_test {
+                found.all.push((Token::Operator("\n"), line));
+            }
             line_start = found.all.len();
             1 + length
         } else if let Some(operator) = operator {

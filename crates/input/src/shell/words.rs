@@ -139,7 +139,9 @@ impl Variables {
                 ('\\', Some(next))
                     if !is_quoted || "$`\\".contains(next) || is_word && "\"\n".contains(next) =>
                 {
-                    text.extend((next != '\n').then_some(next));
+                    if next != '\n' {
+                        text.push(next);
+                    }
                     rest = &rest[next.len_utf8()..];
                 }
                 _ => text.push(letter),
@@ -155,7 +157,7 @@ impl Variables {
             let is_special =
                 text.starts_with(|first: char| first.is_ascii_digit() || "@*#?$!".contains(first));
             let (name, rest) = text.split_at(if is_special { 1 } else { name_length(text) });
-            return (!name.is_empty()).then(|| (self.parameter(name, substitute), rest));
+            return if name.is_empty() { None } else { Some((self.parameter(name, substitute), rest)) };
         }
         let Some(length) = enclosed_length(text.as_bytes()) else { return Some((UNKNOWN.into(), "")) };
         let inner = &text[1..length - 1];

@@ -40,7 +40,7 @@ pub(super) type Read = (Behaviour, Option<String>);
 
 impl Behaviour {
     pub fn count(&self) -> Option<usize> {
-        (!self.finds_servers).then_some(self.servers.len())
+        if self.finds_servers { None } else { Some(self.servers.len()) }
     }
 }
 

@@ -102,7 +102,7 @@ impl<'s> Backend<'s> {
         let server = self.section().servers().next()?;
         let has_tls = self.line_with(server, "ssl").is_some() && !server.has("no-ssl");
         let is_http = self.sections.applying(self.index, "mode").next().is_some_and(|line| line.has("http"));
-        (has_tls || is_http).then_some(has_tls)
+        if has_tls || is_http { Some(has_tls) } else { None }
     }
 
     fn probe(&self) -> Option<Probe> {
@@ -169,7 +169,7 @@ impl<'s> Backend<'s> {
             servers: servers().map(address).collect(),
             finds_servers: servers().any(|line| line.word(0) == "server-template"),
             check: if unchecked.is_some() { CheckKind::None } else { self.kind_of_check() },
-            probe: self.probe().filter(|_| unchecked.is_none()),
+            probe: if unchecked.is_none() { self.probe() } else { None },
             forwards_with_tls: self.forwards_with_tls(),
             drops_after,
             returns_after,

@@ -52,7 +52,13 @@ impl<'s> HttpCheck<'s> {
         match &results[..] {
             [] => Some((200..400).contains(&status)),
             _ if results.contains(&Some(false)) => Some(false),
-            _ => results.iter().all(Option::is_some).then_some(true),
+            _ => {
+                if results.iter().all(Option::is_some) {
+                    Some(true)
+                } else {
+                    None
+                }
+            }
         }
     }
 }

@@ -73,7 +73,7 @@ fn program_of(text: &str) -> Option<BalancerProgram> {
         return Some(BalancerProgram::Haproxy);
     }
     let is_nginx = first.ends_with([';', '{', '}']) && first.starts_with(char::is_alphabetic);
-    (is_nginx && text.contains("proxy_pass")).then_some(BalancerProgram::Nginx)
+    if is_nginx && text.contains("proxy_pass") { Some(BalancerProgram::Nginx) } else { None }
 }
 
 impl Behaviour {

@@ -64,7 +64,11 @@ impl<'d> Upstream<'d> {
             finds_servers: self.servers().any(|server| server.has("resolve")),
             check: if self.leaves_sealed() { CheckKind::DropsSealed } else { CheckKind::None },
             probe: None,
-            forwards_with_tls: (!self.route.is_stream()).then(|| self.route.has_tls_to_nodes()),
+            forwards_with_tls: if self.route.is_stream() {
+                None
+            } else {
+                Some(self.route.has_tls_to_nodes())
+            },
             drops_after: Span::default(),
             returns_after,
             check_timeout: None,

@@ -36,11 +36,15 @@ pub(super) fn describe(rules: &Rules) -> Vec<Alert> {
 
 pub(super) fn metrics(rules: &Rules, server: &ServerFiles) -> Option<Metrics> {
     let (telemetry, place) = server.telemetry().map(|stanza| (stanza.value, stanza.place)).unzip();
-    let renaming = telemetry.filter(|_| !are_renamed_by_job(rules)).and_then(|telemetry| {
-        (telemetry.prefix() != DEFAULT_PREFIX)
-            .then_some(Renaming::Prefix)
-            .or(telemetry.adds_host_name().map(Renaming::HostName))
-    });
+    let renaming = if are_renamed_by_job(rules) {
+        None
+    } else {
+        telemetry.and_then(|telemetry| {
+            (telemetry.prefix() != DEFAULT_PREFIX)
+                .then_some(Renaming::Prefix)
+                .or(telemetry.adds_host_name().map(Renaming::HostName))
+        })
+    };
     Some(Metrics {
         has_stanza: telemetry.is_some(),
         place: place.or(server.place())?,

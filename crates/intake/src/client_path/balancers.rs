@@ -62,7 +62,10 @@ fn kind(check: &HealthCheck) -> CheckKind {
 }
 
 fn probe(check: &HealthCheck) -> Option<Probe> {
-    (check.protocol != CheckProtocol::Tcp).then(|| Probe {
+    if check.protocol == CheckProtocol::Tcp {
+        return None;
+    }
+    Some(Probe {
         has_tls: check.protocol == CheckProtocol::Https,
         port: None,
         refused: request(check).of_active().filter(|active| !passes(check, active)),

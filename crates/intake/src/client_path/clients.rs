@@ -74,7 +74,7 @@ fn role<'r>(client: &Client, options: &Options, roles: &'r [Role]) -> Option<&'r
         ([role], _) | (_, &[role]) => Some(role),
         _ => None,
     };
-    named_in(&paths).or_else(only).or_else(|| named_in(&secrets)).filter(|_| options.uses_approle())
+    if options.uses_approle() { named_in(&paths).or_else(only).or_else(|| named_in(&secrets)) } else { None }
 }
 
 fn describe(client: &Client, options: &Options) -> ClientOptions {
@@ -82,13 +82,17 @@ fn describe(client: &Client, options: &Options) -> ClientOptions {
     let backoff = |option| options.backoff(option).map(|(value, line)| Placed { value, place: place(line) });
     ClientOptions {
         name: client.name(),
-        pinned_address: options.address().filter(|_| client.is_pinned_to_node).map(|(_, line)| place(line)),
+        pinned_address: if client.is_pinned_to_node {
+            options.address().map(|(_, line)| place(line))
+        } else {
+            None
+        },
         exits_after: client.exits_after.clone(),
         gives_up_after: options.gives_up_after().map(|(after, _)| after),
         removes_secret_id: options.removes_secret_id().map(place),
         needs_secret_id_at_start: options.needs_secret_id_at_start(),
         min_backoff: backoff("min_backoff"),
         max_backoff: backoff("max_backoff"),
-        role: client.role.clone().filter(|_| !options.has_wrapped_secret_id()),
+        role: if options.has_wrapped_secret_id() { None } else { client.role.clone() },
     }
 }

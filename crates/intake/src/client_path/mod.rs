@@ -34,7 +34,9 @@ pub(crate) fn complete(deployment: &mut Deployment, options: &mut ServerOptions)
         && let Some(behaviour) = balancer::behaviour(balancer)
     {
         described = Some(balancers::of_file(balancer, &behaviour, &server));
-        addresses.extend(behaviour.servers.into_iter().filter(|_| !behaviour.finds_servers));
+        if !behaviour.finds_servers {
+            addresses.extend(behaviour.servers);
+        }
     }
     let sheet = deployment.facts.sheet();
     let details = &mut deployment.operations.details;

@@ -40,7 +40,7 @@ impl Telemetry<'_> {
             && prefix.chars().all(|letter| letter.is_ascii_alphanumeric() || letter == '_');
         let is_exported = self.retention_s() != Some(0.0)
             && ["unsealed", "active"].iter().all(|gauge| self.allows(&format!("{prefix}.core.{gauge}")));
-        (is_a_name && is_exported && self.adds_host_name().is_none()).then_some(prefix)
+        if is_a_name && is_exported && self.adds_host_name().is_none() { Some(prefix) } else { None }
     }
 
     /// The longest entry of `prefix_filter` that fits decides.

@@ -13,7 +13,7 @@ pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
     let real: Vec<&str> =
         files.iter().flat_map(|file| (0..file.text.len()).map(|index| file.real(index))).collect();
     let label = rules.labels.get("job").map(String::as_str);
-    let scraped = label.filter(|_| rules.scrape.is_some()).map(|job| format!("job={job:?}"));
+    let scraped = if rules.scrape.is_some() { label.map(|job| format!("job={job:?}")) } else { None };
     let job = scraped.or_else(|| job_matcher(&real, label));
 
     let dash = &list.dash;
@@ -39,7 +39,10 @@ pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
     }
     let file = lines.source.file.clone();
     let line = lines.number(list.end);
-    (!names.is_empty()).then(|| Fix {
+    if names.is_empty() {
+        return None;
+    }
+    Some(Fix {
         kind: FixKind::AlertOnOutage,
         change: format!("new alerts: {}", names.join(", ")),
         place: Place { file: file.clone(), line: line - 1 },

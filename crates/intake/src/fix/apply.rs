@@ -73,7 +73,11 @@ fn merged(old: &str, first: &str, second: &str) -> Option<String> {
     let [old, first, second] =
         [old, first, second].map(|line| line.split_inclusive([' ', ',']).collect::<Vec<_>>());
     let word = |index: usize| if first[index] == old[index] { second[index] } else { first[index] };
-    (first.len() == old.len() && second.len() == old.len()).then(|| (0..old.len()).map(word).collect())
+    if first.len() == old.len() && second.len() == old.len() {
+        Some((0..old.len()).map(word).collect())
+    } else {
+        None
+    }
 }
 
 /// Moves the BOM to the new first line, and the lack of a line end to the new last one.

@@ -38,7 +38,7 @@ pub(crate) fn propose(deployment: &Deployment) -> Option<Fix> {
     let edits = editor.edits();
     let change = editor.changes.join(", ");
     let place = balancer.place.clone();
-    (!edits.is_empty()).then_some(Fix { kind: FixKind::BalancerChecks, change, place, edits })
+    if edits.is_empty() { None } else { Some(Fix { kind: FixKind::BalancerChecks, change, place, edits }) }
 }
 
 /// `None` if the edits could do harm: a line that they need cannot be edited, or the new check might never
@@ -115,11 +115,15 @@ fn check_timing<'s>(
     let mut options: Vec<_> = (inter != old).then(|| ("inter", inter.to_string())).into_iter().collect();
     for option in ["fastinter", "downinter"] {
         let time = backend.value(server, option).and_then(|time| duration(time, "ms"));
-        options.extend(time.is_none_or(|time| time > Span::from_secs(1)).then(|| (option, "1s".to_owned())));
+        if time.is_none_or(|time| time > Span::from_secs(1)) {
+            options.push((option, "1s".to_owned()));
+        }
     }
     for (option, most) in [("fall", 2), ("rise", 1)] {
         let checks = backend.value(server, option).and_then(|checks| checks.parse::<u32>().ok());
-        options.extend(checks.is_none_or(|checks| checks > most).then(|| (option, most.to_string())));
+        if checks.is_none_or(|checks| checks > most) {
+            options.push((option, most.to_string()));
+        }
     }
     options
 }

@@ -27,7 +27,10 @@ pub(super) struct Lines<'s> {
 impl<'s> Lines<'s> {
     /// `None` if the source cannot be edited.
     pub fn of(source: &'s Source) -> Option<Self> {
-        let original = read_original(&source.file).ok().filter(|_| source.is_editable)?;
+        if !source.is_editable {
+            return None;
+        }
+        let original = read_original(&source.file).ok()?;
         let real = original.trim_start_matches('\u{feff}').lines().skip(source.first_line.saturating_sub(1));
         Some(Self { source, text: source.text.lines().collect(), real: real.map(str::to_owned).collect() })
     }

@@ -96,7 +96,8 @@ impl Patch {
                 }
             }
             self.has_secret |= is_secret[hunk.clone()].contains(&true);
-            (before, done) = ([before[0] + counts[0], before[1] + counts[1]], hunk.end);
+            before = [before[0] + counts[0], before[1] + counts[1]];
+            done = hunk.end;
         }
     }
 }

@@ -103,14 +103,22 @@ impl Editor<'_> {
     fn opening_brace(&self, body: Body) -> Option<usize> {
         let span = &body.owner.value_span;
         let value = self.text[span.clone()].trim_start_matches(['[', ' ', '\t', '\n']);
-        (body.owner.value.bodies().len() == 1 && value.starts_with('{')).then(|| span.end - value.len())
+        if body.owner.value.bodies().len() == 1 && value.starts_with('{') {
+            Some(span.end - value.len())
+        } else {
+            None
+        }
     }
 
     fn new_value(&self, option: &Attribute, value: &str) -> Option<Splice> {
         let old = &self.text[option.value_span.clone()];
         let needs_quotes = old.starts_with('"') && !value.starts_with('"');
         let value = if needs_quotes { format!("\"{value}\"") } else { value.to_owned() };
-        (!old.contains('\n') && !option.value.is_template()).then(|| (option.value_span.clone(), value))
+        if !old.contains('\n') && !option.value.is_template() {
+            Some((option.value_span.clone(), value))
+        } else {
+            None
+        }
     }
 
     /// For a block that goes on in the line of its opening brace.

@@ -153,7 +153,10 @@ fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Disagreement> {
         let may_be_same = |(value, _): &(Option<Hcl>, Place)| {
             of_file(value) == running || value.as_ref().is_some_and(Hcl::is_template)
         };
-        let (value, place) = written.first().filter(|_| !written.iter().any(may_be_same))?;
+        if written.iter().any(may_be_same) {
+            return None;
+        }
+        let (value, place) = written.first()?;
         let [running, written] = [running, of_file(value)]
             .map(|number| number.map_or("the default".to_owned(), |number| number.to_string()));
         Some(Disagreement { name, running, written, places: vec![place.clone(), api_place(CONFIGURATION)] })

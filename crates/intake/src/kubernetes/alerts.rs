@@ -35,10 +35,19 @@ fn as_written(installed: &Source, file: &str) -> Option<Source> {
     let margin = lines.next()?.trim_end().strip_suffix("groups:")?;
     let inside = lines.map_while(|line| match line.strip_prefix(margin) {
         Some(rest) if rest.starts_with([' ', '-', '#']) => Some(rest),
-        _ => (line.trim().is_empty() || line.trim_start().starts_with('#')).then_some(""),
+        _ => {
+            if line.trim().is_empty() || line.trim_start().starts_with('#') {
+                Some("")
+            } else {
+                None
+            }
+        }
     });
     let text = ["groups:"].into_iter().chain(inside).flat_map(|line| [line, "\n"]).collect();
     let written = Source { text, indent: margin.len(), is_editable: true, ..installed.clone() };
-    (as_text(yaml_tree::documents(&written).ok()?.first()?.get("groups")?) == installed.text)
-        .then_some(written)
+    if as_text(yaml_tree::documents(&written).ok()?.first()?.get("groups")?) == installed.text {
+        Some(written)
+    } else {
+        None
+    }
 }

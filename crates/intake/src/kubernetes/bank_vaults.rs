@@ -61,7 +61,10 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
 /// A Secret is also the operator's default.
 fn shares_in_secret(resource: &Node) -> Option<Placed<Initialisation>> {
     let mut stores = resource.entries_at("spec.unsealConfig").iter();
-    stores.all(|(key, _)| matches!(&**key, "kubernetes" | "options")).then(|| Placed {
+    if !stores.all(|(key, _)| matches!(&**key, "kubernetes" | "options")) {
+        return None;
+    }
+    Some(Placed {
         value: Initialisation { has_spare_share: None, kept: Some(Kept::InKubernetesSecret) },
         place: resource.place_of("spec.unsealConfig.kubernetes"),
     })

@@ -15,11 +15,11 @@ const DEV_MODE: &str =
 pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node], deployed: &mut Deployed) {
     let process = server.process;
     let written = |file: &File| {
-        let node = match referred(objects, workload, file.kind, &file.object)
-            .filter(|_| file.kind != "StatefulSet")
-        {
-            Some(holder) => ["stringData", "data"].iter().find_map(|field| holder.get(field)?.get(&file.key)),
-            None => variable(container, "LOCAL_CONFIG"),
+        let node = match referred(objects, workload, file.kind, &file.object) {
+            Some(holder) if file.kind != "StatefulSet" => {
+                ["stringData", "data"].iter().find_map(|field| holder.get(field)?.get(&file.key))
+            }
+            _ => variable(container, "LOCAL_CONFIG"),
         };
         // The start command may have joined files, and a Secret may have encoded one.
         let is_same = |source: &&Source| {

@@ -73,8 +73,11 @@ fn storage_class<'o>(workload: &Node, objects: &[&'o Node]) -> Option<&'o Node> 
 
 fn disks(class: &Node) -> impl Iterator<Item = Sighting> {
     let settings = class.get("parameters").into_iter().chain([class]).flat_map(Node::entries);
-    let deletes = (class.text("reclaimPolicy") != Some("Retain"))
-        .then(|| Sighting::new(Property::ClassDeletesVolumes, &class.place_of("reclaimPolicy")));
+    let deletes = if class.text("reclaimPolicy") != Some("Retain") {
+        Some(Sighting::new(Property::ClassDeletesVolumes, &class.place_of("reclaimPolicy")))
+    } else {
+        None
+    };
     settings
         .filter_map(|(key, value)| platform::sighting(&DISKS, key, value.as_text()?, &value.place))
         .chain(deletes)
@@ -105,24 +108,33 @@ fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -
     let sources = objects.iter().filter(is_source);
     let urls: Vec<_> =
         sources.filter_map(|source| ADDRESSES.iter().find_map(|path| source.text(path))).collect();
-    (!urls.is_empty() && urls.iter().all(is_own)).then(|| Sighting {
-        name: secret.to_owned(),
-        ..Sighting::new(Property::SecretFromOwnCluster, &writer.place)
-    })
+    if urls.is_empty() || !urls.iter().all(is_own) {
+        return None;
+    }
+    Some(Sighting { name: secret.to_owned(), ..Sighting::new(Property::SecretFromOwnCluster, &writer.place) })
 }
 
 fn unrenewed_lease(client: &Node) -> Option<Sighting> {
-    let annotations = client.at("spec.template.metadata.annotations").filter(|_| kind(client) != "Job")?;
+    if kind(client) == "Job" {
+        return None;
+    }
+    let annotations = client.at("spec.template.metadata.annotations")?;
     let is_on = |name: &str| {
         let mut all = annotations.entries().iter();
         all.find(|(key, value)| key.ends_with(name) && value.as_text() == Some("true"))
             .map(|(_, value)| value)
     };
-    let once = is_on("/agent-pre-populate-only").filter(|_| is_on("/agent-inject-token").is_none())?;
+    if is_on("/agent-inject-token").is_some() {
+        return None;
+    }
+    let once = is_on("/agent-pre-populate-only")?;
     let is_dynamic = |path: &str| {
         path.contains("/creds/") && !["/data/", "secret/", "kv/"].iter().any(|part| path.contains(part))
     };
-    annotations.words().split_whitespace().any(is_dynamic).then(|| Sighting {
+    if !annotations.words().split_whitespace().any(is_dynamic) {
+        return None;
+    }
+    Some(Sighting {
         name: name(client).to_owned(),
         ..Sighting::new(Property::UnrenewedCredentials, &once.place)
     })

@@ -40,7 +40,11 @@ pub(crate) fn of_objects(objects: &[Node]) -> Vec<Deployed> {
         if bank_vaults::is_resource(object) {
             bank_vaults::read(object, &all)
         } else {
-            workload::read(object, &all, &|risk| Some(risk.finding)).filter(|_| !is_of_operator(object))
+            if is_of_operator(object) {
+                None
+            } else {
+                workload::read(object, &all, &|risk| Some(risk.finding))
+            }
         }
     };
     objects.iter().filter_map(read).collect()

@@ -139,7 +139,9 @@ impl Selection<'_> {
     fn port(&self, endpoint: &Node, workload: &Node) -> Option<u16> {
         let mut wanted =
             ["port", "targetPort", "portNumber"].iter().find_map(|key| endpoint.text(key))?.to_owned();
-        if let Some(service) = self.service.filter(|_| endpoint.text("port").is_some()) {
+        if let Some(service) = self.service
+            && endpoint.text("port").is_some()
+        {
             let ports = service.spec.as_ref()?.ports.as_ref()?;
             let port = ports.iter().find(|port| port.name.as_ref() == Some(&wanted))?;
             let target = port.target_port.as_ref().map_or(json!(port.port), |target| json!(target));

@@ -43,7 +43,10 @@ pub fn command(container: &Node) -> String {
 
 /// Agents, unsealers and toolboxes use the image of the server too.
 pub fn server_container(object: &Node) -> Option<&Node> {
-    let pod = object.at(POD).filter(|_| matches!(kind(object), "StatefulSet" | "Deployment"))?;
+    if !matches!(kind(object), "StatefulSet" | "Deployment") {
+        return None;
+    }
+    let pod = object.at(POD)?;
     pod.list("containers").iter().find(|container| {
         let command = command(container);
         let has = |word: &str| is_in(&command, word);

@@ -80,7 +80,9 @@ fn supervised(server: &Server, workload: &Node, container: &Node) -> ServerProce
     for mount in mounts {
         let folders = &mut process.supervisor;
         let list = if mount.read_only == Some(true) { &mut folders.read_only } else { &mut folders.writable };
-        list.extend(mount.sub_path.is_none().then(|| mount.mount_path.clone()));
+        if mount.sub_path.is_none() {
+            list.push(mount.mount_path.clone());
+        }
     }
     if container.is_on("securityContext.readOnlyRootFilesystem") {
         process.supervisor.read_only.push("/".to_owned());
@@ -157,5 +159,5 @@ fn probe(probe: &Node, pod: &Node, container: &Node) -> Option<PodProbe> {
         failures: number("failureThreshold", 3)?,
         grace: seconds(grace, pod.number(grace).unwrap_or(30))?,
     };
-    (!is_unevaluated(&probe.words())).then_some(read)
+    if is_unevaluated(&probe.words()) { None } else { Some(read) }
 }

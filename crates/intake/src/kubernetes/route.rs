@@ -92,12 +92,16 @@ fn dead_end(server: &Server, workload: &Node, entrance: &Node) -> Option<Finding
     let has = |suffix| server.service(&named(suffix)).is_some();
     let service = json!({ "metadata": { "name": named("-active"), "namespace": namespace(workload) } });
     let is_used = leads_to("", entrance, namespace(entrance), &Node::from_json(&service, &workload.place));
-    (is_used && has("") && has("-internal") && !has("-active")).then(|| {
-        let what = "Clients are sent to the leader's service, which does not exist.";
+    if !is_used || !has("") || !has("-internal") || has("-active") {
+        return None;
+    }
+
+    let what = "Clients are sent to the leader's service, which does not exist.";
+    Some(
         Finding::of_harm(Code::NoListener, Harm::DoesNotStart, what)
             .at([entrance.place.clone()])
-            .advising("Lead them to the service of all servers, or turn `server.service.active` on.")
-    })
+            .advising("Lead them to the service of all servers, or turn `server.service.active` on."),
+    )
 }
 
 /// Of ways that differ, one to all servers is taken, because it can do more harm.
@@ -153,7 +157,7 @@ impl Way<'_> {
     }
 
     fn readiness<'s>(&self, server: &'s Server) -> Option<&'s Probe> {
-        server.container.readiness_probe.as_ref().filter(|_| !self.written.is_on(PUBLISHES))
+        if self.written.is_on(PUBLISHES) { None } else { server.container.readiness_probe.as_ref() }
     }
 
     fn balances_requests(&self) -> bool {

@@ -41,7 +41,10 @@ struct Workload<'w> {
 
 /// `adapt` gets each risk with its place in the objects. `None` if the workload runs no server.
 pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Finding>) -> Option<Deployed> {
-    let container = server_container(object).filter(|_| object.number("spec.replicas") != Some(0))?;
+    if object.number("spec.replicas") == Some(0) {
+        return None;
+    }
+    let container = server_container(object)?;
     let by = if kind(object) == "Deployment" { "a Deployment" } else { Deployed::STATEFUL_SET };
     let mut deployed = Deployed { is_on_kubernetes: true, ..Deployed::new(by, object.place.clone()) };
     let mut resources = Resources::default();
@@ -61,7 +64,7 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
     }
     deployed.take(&object.place.file, FileRole::KubernetesObjects);
     deployed.facts.restarts = Fact::Read(true, object.place.clone());
-    let set = resources.stateful_sets.first().filter(|_| !left_out.contains(&String::new()));
+    let set = if left_out.contains(&String::new()) { None } else { resources.stateful_sets.first() };
     if let Some(installation) = set.and_then(|set| Installation::new(&resources, set)) {
         inspect(&installation, |server| {
             Workload { object, container, objects, server }.add_to(&mut deployed, adapt)
@@ -133,7 +136,8 @@ impl Workload<'_> {
         monitors::add(server, object, objects, deployed);
         for budget in &server.resources.budgets {
             let own = referred(objects, object, "PodDisruptionBudget", resources::name(budget));
-            if let Some(own) = own.filter(|_| budget.spec.iter().any(|spec| self.is_selected(&spec.selector)))
+            if let Some(own) = own
+                && budget.spec.iter().any(|spec| self.is_selected(&spec.selector))
             {
                 deployed.take(&own.place.file, FileRole::KubernetesObjects);
             }
@@ -173,13 +177,15 @@ impl Workload<'_> {
         let text = deployed.texts().next();
         let is_in_text = other.is_some_and(|other| kind(other) == "ConfigMap")
             || risk.finding.code == Code::NoRegistration;
-        if let Some(text) = text.filter(|_| is_in_text) {
+        if is_in_text && let Some(text) = text {
             return text.source.place(risk.line.unwrap_or(1));
         }
         if let Some(other) = other {
             return other.place_of(&format!("spec.{}", risk.field));
         }
-        if let Some(folder) = self.audit_folder().filter(|_| risk.finding.code == Code::AuditNotRotated) {
+        if risk.finding.code == Code::AuditNotRotated
+            && let Some(folder) = self.audit_folder()
+        {
             return folder.place.clone();
         }
         let first = risk.field.split('.').next().unwrap_or_default();
@@ -195,7 +201,7 @@ impl Workload<'_> {
         let last_part = image.rsplit('/').next().unwrap_or_default();
         let tag = last_part.split_once(':').map_or("", |(_, tag)| tag);
         let release = release::Release::of_package(server.product, last_part, tag);
-        let version = release.full_version().filter(|_| !is_unevaluated(tag));
+        let version = if is_unevaluated(tag) { None } else { release.full_version() };
         let is_series =
             version.as_deref().and_then(Version::parse).is_some_and(|version| version.is_series());
         let mut version = version.map_or(Fact::Unknown, |version| Fact::Read(version, place.clone()));
@@ -206,8 +212,11 @@ impl Workload<'_> {
         let lacks_image =
             |pod: &PodSpec| pod.containers.iter().all(|other| other.image != server.container.image);
         let has_old_pod = server.pods().into_iter().filter_map(|pod| pod.spec.as_ref()).any(lacks_image);
-        let unofficial =
-            release::of_image(image).is_none().then_some("the image is none of the official ones");
+        let unofficial = if release::of_image(image).is_none() {
+            Some("the image is none of the official ones")
+        } else {
+            None
+        };
         if let Some(reason) = unofficial.or(has_old_pod.then_some("a pod runs another image")) {
             version = version.doubted(reason);
             product = product.doubted(reason);

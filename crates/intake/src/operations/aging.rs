@@ -16,9 +16,11 @@ pub(super) fn backup_login(operations: &Operations, tree: &Tree) -> Option<Place
         let rules = access.policies.get(policy.trim()).and_then(Option::as_ref);
         rules.is_some_and(|rules| rules.value.contains("sys/storage/raft/snapshot\""))
     };
-    let tokens =
-        created_tokens.iter().filter(|token| token.policies.iter().any(|name| takes_snapshots(name)));
-    let of_tokens = tokens.filter(|_| !backups.iter().any(|job| job.logs_in)).map(|token| {
+    let needs_a_token = backups.iter().all(|job| !job.logs_in);
+    let tokens = created_tokens
+        .iter()
+        .filter(|token| needs_a_token && token.policies.iter().any(|name| takes_snapshots(name)));
+    let of_tokens = tokens.map(|token| {
         let value = match token.kind? {
             _ if token.parent == Parent::Revoked => TokenEnd::WithParent,
             SealToken::Limited => TokenEnd::MaximumTtl,

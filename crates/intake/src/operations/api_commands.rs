@@ -47,7 +47,7 @@ pub(super) fn read(
         None
     } else {
         let of_autopilot =
-            doubt.is_none().then(|| super::autopilot::read_command(command, operations)).flatten();
+            if doubt.is_none() { super::autopilot::read_command(command, operations) } else { None };
         of_autopilot.or_else(|| write(command, doubt, operations))
     }
 }

@@ -32,7 +32,7 @@ pub(super) fn read_command(command: &Command, operations: &mut Operations) -> Op
 
 pub(super) fn read_resource(resource: &Resource, operations: &mut Operations) -> Option<FileRole> {
     let given = |key: &str| {
-        let of_provider = (key == "min_quorum").then(|| QUORUM_MIN.to_string());
+        let of_provider = if key == "min_quorum" { Some(QUORUM_MIN.to_string()) } else { None };
         resource.values.get(key).map(|value| value.written()).or(of_provider)
     };
     set(given, &resource.place, operations)
@@ -115,9 +115,10 @@ impl Operations {
     /// The time after which autopilot removes a silent voter, if it does.
     fn cleans_up_after(&self) -> Option<Span> {
         let options = &self.autopilot()?.value;
-        options
-            .cleanup_dead_servers?
-            .then_some(options.dead_server_last_contact_threshold.unwrap_or(DEAD_AFTER_DEFAULT))
+        if !options.cleanup_dead_servers? {
+            return None;
+        }
+        Some(options.dead_server_last_contact_threshold.unwrap_or(DEAD_AFTER_DEFAULT))
     }
 }
 

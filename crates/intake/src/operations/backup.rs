@@ -42,9 +42,11 @@ pub(super) fn job(command: &Command, all: &[Command], schedule: Placed<Schedule>
     };
     let place = || command.place.clone();
     Some(BackupJob {
-        host: host(command, all)
-            .filter(|_| subject == Subject::Storage("raft"))
-            .map(|value| Placed { value, place: place() }),
+        host: if subject == Subject::Storage("raft") {
+            host(command, all).map(|value| Placed { value, place: place() })
+        } else {
+            None
+        },
         file: kept.map(|value| Placed { value, place: place() }),
         never_sent: (file.is_some() && backup_run::sends_nothing(command, all)).then(place),
         logs_in: all.iter().any(|command| command.mentions("/login") || command.mentions("-method")),
@@ -123,8 +125,11 @@ pub(super) fn subject(command: &Command) -> Option<Subject> {
                 command.foreign_script.as_ref().is_some_and(|script| takes_snapshot(&script.text));
             let is_other_job =
                 command.words[1..].iter().any(|word| !word.contains('/') && is_other_job(word));
-            return ((is_foreign || is_named_like_one(command.program())) && !is_other_job)
-                .then_some(Subject::Named);
+            return if (is_foreign || is_named_like_one(command.program())) && !is_other_job {
+                Some(Subject::Named)
+            } else {
+                None
+            };
         },
     )
 }
@@ -189,5 +194,5 @@ fn host(command: &Command, all: &[Command]) -> Option<String> {
     let url = command.words.iter().map(String::as_str).find(|word| word.starts_with("http"));
     let address = option(&command.words, "-address").or(url).or(command.variable("ADDR"));
     let pod = command.after(&["exec"]).and_then(|words| words.iter().find(|word| word.ends_with("-0")));
-    pod.cloned().or(address.map(|address| Address::of(address).host)).filter(|_| !finds_leader)
+    if finds_leader { None } else { pod.cloned().or(address.map(|address| Address::of(address).host)) }
 }

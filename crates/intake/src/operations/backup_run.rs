@@ -59,7 +59,11 @@ pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Opt
     };
     let value = Upload {
         objects: uploads.iter().map(name_of_object).collect(),
-        doubt: (!is_certain).then_some("the files do not show what that command sends, or where it is kept"),
+        doubt: if is_certain {
+            None
+        } else {
+            Some("the files do not show what that command sends, or where it is kept")
+        },
         bucket: object(first).map(|(bucket, _)| bucket.to_owned()).filter(|bucket| !has_gap(bucket)),
         overwrites: uploads.iter().all(has_fixed_name),
         stays_in_cluster: endpoint.is_some_and(|url| url.contains(".svc"))
@@ -112,15 +116,23 @@ pub(super) fn flaws(save: &Command, all: &[Command]) -> JobFlaws {
     let logs_in = all.iter().any(|command| command.has_any(&["login"]) && !command.mentions("-token-only"));
     let lacks_token = save.lacks_exported_token && !logs_in && matches!(save.program(), "vault" | "bao");
     let is_copied = all.iter().any(copies);
-    let pruning = all.iter().filter(|_| !is_copied).find_map(|command| {
-        let days: u32 = option(&command.words, "-mtime")?.strip_prefix('+')?.parse().ok()?;
-        let deletes =
-            command.has_any(&["-delete", "rm"]) && command.words.iter().any(|word| word.ends_with(".snap"));
-        deletes.then(|| Placed { value: days.saturating_add(1), place: command.place.clone() })
-    });
+    let pruning = if !is_copied {
+        all.iter().find_map(|command| {
+            let days: u32 = option(&command.words, "-mtime")?.strip_prefix('+')?.parse().ok()?;
+            let deletes = command.has_any(&["-delete", "rm"])
+                && command.words.iter().any(|word| word.ends_with(".snap"));
+            if deletes {
+                Some(Placed { value: days.saturating_add(1), place: command.place.clone() })
+            } else {
+                None
+            }
+        })
+    } else {
+        None
+    };
     JobFlaws {
-        unexported_token: lacks_token.then(|| save.place.clone()),
-        ignored_status: ignores_status(save, all).then(|| save.place.clone()),
+        unexported_token: if lacks_token { Some(save.place.clone()) } else { None },
+        ignored_status: if ignores_status(save, all) { Some(save.place.clone()) } else { None },
         deletes_after_days: pruning,
         ..JobFlaws::default()
     }

@@ -50,7 +50,8 @@ impl Calendar {
             if let Some(calendar) = Self::from_word(word) {
                 return Some(calendar);
             } else if let Some((hours, rest)) = word.split_once(':') {
-                (fields[0], fields[1]) = (rest.split(':').next()?, hours);
+                fields[0] = rest.split(':').next()?;
+                fields[1] = hours;
             } else if !word.starts_with(|c: char| c.is_ascii_alphabetic()) {
                 let mut parts = word.rsplit('-');
                 (fields[2], fields[3]) = (parts.next()?, parts.next()?);
@@ -62,7 +63,7 @@ impl Calendar {
             }
             is_read = true;
         }
-        Self::from_fields(fields).filter(|_| is_read)
+        if is_read { Self::from_fields(fields) } else { None }
     }
 
     fn from_word(word: &str) -> Option<Self> {
@@ -145,7 +146,7 @@ pub(super) fn longest_gap(calendars: &[Calendar]) -> Option<Span> {
             previous = Some(midnight + last);
         }
     }
-    (longest > 0).then(|| Span::from_secs(longest * 60))
+    if longest > 0 { Some(Span::from_secs(longest * 60)) } else { None }
 }
 
 /// A duration as systemd, PostgreSQL and Go write it, such as `1h 30min`. A bare number is seconds.

@@ -37,5 +37,9 @@ pub(super) fn without_reload(deployment: &Deployment, node: &Node, tree: &Tree) 
         .iter()
         .map(|renewal| &renewal.value)
         .chain(upkeep.stanzas.iter().map(|stanza| &stanza.after));
-    (hooks.all(is_idle) && !tree.mentions_any(&OTHER_HOOKS)).then(|| [renewal.place.clone(), listener.place])
+    if hooks.all(is_idle) && !tree.mentions_any(&OTHER_HOOKS) {
+        Some([renewal.place.clone(), listener.place])
+    } else {
+        None
+    }
 }

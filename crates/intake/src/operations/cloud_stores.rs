@@ -47,13 +47,13 @@ pub(super) fn is_about_backups(text: &str) -> bool {
 
 /// `None` if no file decides it.
 fn is_on(values: &Value, path: &str) -> Option<bool> {
-    values.get(path).map_or(Some(false), |flag| flag.parsed().filter(|_| flag.any_doubt().is_none()))
+    values.get(path).map_or(Some(false), |flag| if flag.any_doubt().is_none() { flag.parsed() } else { None })
 }
 
 /// A plan or a state has no `lifecycle`.
 fn prevents_destroy(resource: &Resource) -> Option<bool> {
     let is_source = resource.place.file.extension().is_some_and(|ending| ending != "json");
-    is_on(&resource.values, "lifecycle.prevent_destroy").filter(|_| is_source)
+    if is_source { is_on(&resource.values, "lifecycle.prevent_destroy") } else { None }
 }
 
 /// What the other resources mean for each bucket and key. It is collected once, because a state can have
@@ -121,17 +121,23 @@ fn denies_deletion(policy: &Value) -> bool {
 fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
     let Resource { values, place, .. } = resource;
     let leaves_region = match resource.kind.as_str() {
-        "aws_s3_bucket" => values.get("provider").or(values.get("region")).is_none().then_some(false),
+        "aws_s3_bucket" => {
+            if values.get("provider").or(values.get("region")).is_none() {
+                Some(false)
+            } else {
+                None
+            }
+        }
         "google_storage_bucket" => values.text_at("location").and_then(|location| {
             if location.contains('-') {
-                around.regions.contains(&location.to_lowercase()).then_some(false)
+                if around.regions.contains(&location.to_lowercase()) { Some(false) } else { None }
             } else {
                 Some(true)
             }
         }),
         "azurerm_storage_account" => values.text_at("account_replication_type").and_then(|kind| {
             let is_beside = around.locations.iter().eq(&values.text_at("location"));
-            if kind.contains('G') { Some(true) } else { is_beside.then_some(false) }
+            if kind.contains('G') { Some(true) } else { if is_beside { Some(false) } else { None } }
         }),
         _ => return None,
     };
@@ -167,11 +173,13 @@ fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
 
 fn expiry(rule: &Value) -> Option<Expiry> {
     let is = |path, wanted| rule.text_at(path).as_deref() == Some(wanted);
+    if is("status", "Disabled") || is("enabled", "false") {
+        return None;
+    }
     let days = rule
         .get("expiration.days")
         .or(rule.get("condition.age").filter(|_| is("action.type", "Delete")))
-        .or(rule.get("actions.base_blob.delete_after_days_since_modification_greater_than"))
-        .filter(|_| !is("status", "Disabled") && !is("enabled", "false"))?;
+        .or(rule.get("actions.base_blob.delete_after_days_since_modification_greater_than"))?;
     let days =
         Placed { value: days.parsed().filter(|days| *days > 0)?, place: days.place.as_deref()?.clone() };
     let conditions = ["filter", "filters", "condition"].map(|block| rule.all(block)).concat();
@@ -186,7 +194,7 @@ fn expiry(rule: &Value) -> Option<Expiry> {
         [only] => only.text(),
         _ => None,
     };
-    Some(Expiry { prefix: prefix.filter(|_| is_modelled), days })
+    Some(Expiry { prefix: if is_modelled { prefix } else { None }, days })
 }
 
 fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsKey> {
@@ -198,7 +206,9 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
     let (seal, leaves_region, has_other_protection, grace_days) = match resource.kind.as_str() {
         "aws_kms_key" => {
             for alias in around.attached(resource, "aws_kms_alias") {
-                names.extend(alias.text_at("name").filter(|_| alias.any_doubt().is_none()));
+                if alias.any_doubt().is_none() {
+                    names.extend(alias.text_at("name"));
+                }
                 addresses.extend(&alias.references);
             }
             let has_replica = !around.attached(resource, "aws_kms_replica_key").is_empty();
@@ -224,8 +234,11 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
     let is_referred_to = addresses.into_iter().any(|address| around.given_to_seal.contains(&**address));
     let policies = around.attached(resource, "aws_kms_key_policy").into_iter().chain([values]);
     let is_denied = policies.filter_map(|holder| holder.get("policy")).any(|policy| denies_deletion(&policy));
-    let guess = (seal == "awskms" && around.denies_key_deletion)
-        .then_some("your policy against deleting keys does not cover this one");
+    let guess = if seal == "awskms" && around.denies_key_deletion {
+        Some("your policy against deleting keys does not cover this one")
+    } else {
+        None
+    };
     Some(KmsKey {
         is_deletion_denied: Uncertain::new(is_denied, guess),
         seal,

@@ -46,7 +46,11 @@ pub(super) fn read(source: &Source, path: &Path, reader: &mut Reader) {
     let is_skipped = (path != source.file || folder != "cron.d")
         && folder.starts_with("cron.")
         && stem(path).contains('.');
-    let doubt = is_skipped.then_some("the cron of Debian and Ubuntu skips a file with a dot in its name");
+    let doubt = if is_skipped {
+        Some("the cron of Debian and Ubuntu skips a file with a dot in its name")
+    } else {
+        None
+    };
     reader.doubting(doubt, |reader| match folder.strip_prefix("cron.") {
         Some(period @ ("hourly" | "daily" | "weekly" | "monthly")) => {
             let mut run = reader.machine.clone();
@@ -62,17 +66,21 @@ pub(super) fn read(source: &Source, path: &Path, reader: &mut Reader) {
 
 fn unfinished(source: &Source, path: &Path) -> Doubt {
     let last = source.text.rsplit('\n').next()?.trim();
-    (!last.is_empty() && !last.starts_with(['#', '{']) && !path.starts_with(BUSYBOX_FOLDER))
-        .then_some("the cron of Debian and Ubuntu ignores a file that does not end with a newline")
+    if last.is_empty() || last.starts_with(['#', '{']) || path.starts_with(BUSYBOX_FOLDER) {
+        return None;
+    }
+    Some("the cron of Debian and Ubuntu ignores a file that does not end with a newline")
 }
 
 fn unparsed(source: &Source) -> Doubt {
     let is_entry =
         |line: &&str| line.starts_with(|first: char| first.is_ascii_digit() || "*@".contains(first));
     let mut lines = source.text.lines().map(str::trim).filter(is_entry);
-    lines
-        .any(|line| !has_gap(line) && entry(line).is_none())
-        .then_some("cron ignores a whole file for one line that it refuses")
+    if lines.any(|line| !has_gap(line) && entry(line).is_none()) {
+        Some("cron ignores a whole file for one line that it refuses")
+    } else {
+        None
+    }
 }
 
 /// A line in a script or a manual is an example.
@@ -108,8 +116,11 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         let Some(entry) = entry(line.trim_start_matches('#')) else { continue };
         let place = source.place(number);
         let run = |command: &str| follow(&machine, &Source::implied(&place, command.replace("\\%", "%")));
-        let replaced =
-            (has_successor && line.starts_with('#')).then_some("another line may have taken its place");
+        let replaced = if has_successor && line.starts_with('#') {
+            Some("another line may have taken its place")
+        } else {
+            None
+        };
         let lacks_user = needs_user && !entry.has_user;
         if let Some(never) = line
             .starts_with('#')
@@ -128,8 +139,11 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         let trigger =
             entry.calendar.map_or(Trigger::Once, |times| Trigger::Scheduled(calendar::schedule(&[times])));
         let has_bash = source.text.lines().any(|line| line.starts_with("SHELL") && line.contains("bash"));
-        let doubt = (cuts && !has_bash && !entry.command.contains("bash") && needs_bash(entry.command))
-            .then_some(LACKS_BASH);
+        let doubt = if cuts && !has_bash && !entry.command.contains("bash") && needs_bash(entry.command) {
+            Some(LACKS_BASH)
+        } else {
+            None
+        };
         reader.doubting(doubt, |reader| reader.record(&run(kept.unwrap_or(entry.command)), trigger, &place));
         let jobs = first_job..reader.operations.notes.backups.len();
         running.extend(jobs.filter_map(|job| Some((job, entry.calendar?))).take(8));

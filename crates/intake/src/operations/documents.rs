@@ -103,8 +103,11 @@ fn workload(object: &Node, reader: &mut Reader) {
 
 fn can_hang(job: &Node, pod: &Node) -> Option<Place> {
     let deadline = job.at("spec.jobTemplate.spec.activeDeadlineSeconds").or(pod.get("activeDeadlineSeconds"));
-    (job.text("spec.concurrencyPolicy")? == "Forbid" && deadline.is_none())
-        .then(|| job.place_of("spec.concurrencyPolicy"))
+    if job.text("spec.concurrencyPolicy")? == "Forbid" && deadline.is_none() {
+        Some(job.place_of("spec.concurrencyPolicy"))
+    } else {
+        None
+    }
 }
 
 fn volume<'p>(mount: &Node, pod: &'p Node) -> Option<&'p Node> {
@@ -154,19 +157,21 @@ fn workflow(document: &Node, reader: &mut Reader) {
     let schedules = document.list("on.schedule");
     let calendars: Vec<_> =
         schedules.iter().filter_map(|schedule| Calendar::from_cron(schedule.text("cron")?)).collect();
-    for job in document.get("jobs").into_iter().flat_map(Node::children).filter(|_| !calendars.is_empty()) {
-        let mut run = reader.machine.clone();
-        for step in job.list("steps").iter().chain([job]) {
-            step.get("run").and_then(Node::as_source).into_iter().for_each(|script| run.run(script));
+    if !calendars.is_empty() {
+        for job in document.get("jobs").into_iter().flat_map(Node::children) {
+            let mut run = reader.machine.clone();
+            for step in job.list("steps").iter().chain([job]) {
+                step.get("run").and_then(Node::as_source).into_iter().for_each(|script| run.run(script));
+            }
+            let first_job = reader.operations.notes.backups.len();
+            reader.doubting(Some("nothing shows which cluster the workflow reaches"), |reader| {
+                reader.record(&run, Trigger::Scheduled(calendar::schedule(&calendars)), &schedules[0].place);
+            });
+            // An action may pass the file on.
+            reader.operations.notes.backups[first_job..]
+                .iter_mut()
+                .for_each(|job| (job.file, job.never_sent) = (None, None));
         }
-        let first_job = reader.operations.notes.backups.len();
-        reader.doubting(Some("nothing shows which cluster the workflow reaches"), |reader| {
-            reader.record(&run, Trigger::Scheduled(calendar::schedule(&calendars)), &schedules[0].place);
-        });
-        // An action may pass the file on.
-        reader.operations.notes.backups[first_job..]
-            .iter_mut()
-            .for_each(|job| (job.file, job.never_sent) = (None, None));
     }
 }
 
@@ -200,8 +205,11 @@ fn tasks(key: &str, node: &Node, reader: &mut Reader) {
 
 /// The configuration of a snapshot agent, or the body of a request to `snapshot-auto`.
 fn snapshot_agent(document: &Node, reader: &mut Reader) {
-    let plain =
-        document.get("frequency").or(document.get("interval")).filter(|_| document.get("retain").is_some());
+    let plain = if document.get("retain").is_some() {
+        document.get("frequency").or(document.get("interval"))
+    } else {
+        None
+    };
     let of_raft = document.at("snapshots.frequency").or(plain);
     for (storage, interval) in
         [("raft", of_raft), ("consul", document.at("snapshot_agent.snapshot.interval"))]
@@ -225,7 +233,10 @@ fn role(document: &Node, reader: &mut Reader) {
         has_own || document.get("token_ttl").is_some() && file.to_string_lossy().contains("approle");
     let name = document.text("role_name").or(document.text("name")).or_else(|| file.file_stem()?.to_str());
     // The response that carries a secret ID has some of the same keys.
-    if let Some(name) = name.filter(|_| is_role && document.get("secret_id").is_none()) {
+    if let Some(name) = name
+        && is_role
+        && document.get("secret_id").is_none()
+    {
         let taken_for = add_role(name, |key| document.text(key), document.place.clone(), reader.operations);
         reader.take(file, taken_for);
     }

@@ -82,7 +82,11 @@ fn for_store(job: &BackupJob, setting: &Setting) -> Option<BackupJob> {
         Subject::Named => None,
         Subject::Storage(storage) if *storage == setting.storage => None,
         Subject::Snapshots if setting.storage == "raft" => {
-            (!setting.is_enterprise).then_some("only Vault Enterprise takes snapshots by itself")
+            if setting.is_enterprise {
+                None
+            } else {
+                Some("only Vault Enterprise takes snapshots by itself")
+            }
         }
         Subject::Database { storage, name } if *storage == setting.storage => match &setting.database {
             _ if has_gap(name) => Some("no file shows that the job dumps the database of the store"),
@@ -90,8 +94,13 @@ fn for_store(job: &BackupJob, setting: &Setting) -> Option<BackupJob> {
             None if names_the_server(name) => Some("no file shows which database the servers use"),
             _ => return None,
         },
-        Subject::Folders(folders) if folders.iter().any(holds_store) => (setting.storage != "file")
-            .then_some("a copy of the files of a running Raft store may not be consistent"),
+        Subject::Folders(folders) if folders.iter().any(holds_store) => {
+            if setting.storage != "file" {
+                Some("a copy of the files of a running Raft store may not be consistent")
+            } else {
+                None
+            }
+        }
         _ => return None,
     };
     let is_other_environment = |word: &str| {
@@ -104,7 +113,8 @@ fn for_store(job: &BackupJob, setting: &Setting) -> Option<BackupJob> {
         .flat_map(|host| host.value.split('.').take(2))
         .flat_map(|label| label.split('-'))
         .any(is_other_environment);
-    let elsewhere = is_elsewhere.then_some("the job's address may be that of another environment");
+    let elsewhere =
+        if is_elsewhere { Some("the job's address may be that of another environment") } else { None };
     let mut job = BackupJob { doubt: job.doubt.or(doubt).or(elsewhere), ..job.clone() };
     job.is_local = job.host.as_ref().is_none_or(|host| Address::of(&host.value).is_local());
     job.flaws.asks_one_node = job.host.as_ref().is_some_and(|host| setting.is_one_node(&host.value));

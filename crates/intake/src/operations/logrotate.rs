@@ -103,7 +103,7 @@ impl RotationStanza {
         let is_about_it =
             |word: &str| ["", "no", "not"].iter().any(|start| word.strip_prefix(start) == Some(name));
         let last = self.options.iter().rfind(|words| is_about_it(&words[0]))?;
-        (last[0] == name).then(|| &last[1..])
+        if last[0] == name { Some(&last[1..]) } else { None }
     }
 
     fn has(&self, name: &str) -> bool {
@@ -120,7 +120,7 @@ impl RotationStanza {
             }
             let is_near =
                 names_the_server(pattern) || has_gap(pattern) && names_the_server(stem(&self.place.file));
-            (!is_near || file_name(pattern).contains("audit")).then_some(is_near)
+            if !is_near || file_name(pattern).contains("audit") { Some(is_near) } else { None }
         };
         let pairs = self
             .patterns
@@ -178,7 +178,9 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         .audit
         .known()
         .is_none_or(|all| all.iter().any(|device| device.value.name() == "file"));
-    audit_files.extend((audit_files.is_empty() && may_have_file).then(|| UNKNOWN.to_owned()));
+    if audit_files.is_empty() && may_have_file {
+        audit_files.push(UNKNOWN.to_owned());
+    }
     let outcomes: Vec<_> = upkeep
         .stanzas
         .iter()
@@ -198,11 +200,18 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         if !is_of_audit && !may_end_server {
             continue;
         }
-        if let Some(refused) = stanza.refused.as_ref().filter(|_| stanza.doubt.is_none()) {
+        if stanza.doubt.is_none()
+            && let Some(refused) = &stanza.refused
+        {
             let sighting = Sighting::new(Property::RefusedRotation, refused);
-            let guess = (covers.is_none() || audit_files == [UNKNOWN])
-                .then_some("this stanza is that of the audit file");
-            deployment.operations.details.sightings.extend(is_of_audit.then(|| sighting.doubted(guess)));
+            let guess = if covers.is_none() || audit_files == [UNKNOWN] {
+                Some("this stanza is that of the audit file")
+            } else {
+                None
+            };
+            if is_of_audit {
+                deployment.operations.details.sightings.push(sighting.doubted(guess));
+            }
             deployment.take(&refused.file, FileRole::LogRotation);
             continue;
         }
@@ -212,12 +221,21 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
             Some(RotationEffect::Other(_)) if covers.is_none() && !may_end_server => {
                 Some("no file shows whether it is that of the audit file")
             }
-            Some(RotationEffect::Other(LogRotation::Rename | LogRotation::Compress)) => outcomes
-                .contains(&Some(Outcome::Reloads))
-                .then_some("only the rotation of another file signals the server"),
+            Some(RotationEffect::Other(LogRotation::Rename | LogRotation::Compress)) => {
+                if outcomes.contains(&Some(Outcome::Reloads)) {
+                    Some("only the rotation of another file signals the server")
+                } else {
+                    None
+                }
+            }
             Some(RotationEffect::Other(_)) => None,
-            Some(_) => (is_of_audit && !stanza.suits_user(upkeep.units.first()))
-                .then_some("`create` gives the new file to another user, so the server may fail to open it"),
+            Some(_) => {
+                if is_of_audit && !stanza.suits_user(upkeep.units.first()) {
+                    Some("`create` gives the new file to another user, so the server may fail to open it")
+                } else {
+                    None
+                }
+            }
         });
         let place = stanza.place.clone();
         if let Some(doubt) = doubt {

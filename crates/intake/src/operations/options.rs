@@ -17,7 +17,7 @@ impl<'s> Options<'s> {
                 None => rest.split('#').next()?.trim().trim_end_matches(','),
             };
             let is_key = !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-            is_key.then(|| (key, Placed { value, place: source.place(index + 1) }))
+            if is_key { Some((key, Placed { value, place: source.place(index + 1) })) } else { None }
         };
         Self(source.text.lines().enumerate().filter_map(read).collect())
     }

@@ -48,7 +48,10 @@ pub(super) fn of_unit(unit: &Unit, machine: &Shell, doubt: Doubt) -> Option<Unit
         let verb = signal(unit.text("Service.ReloadSignal").unwrap_or("HUP"));
         reload.push(verb.map_or(Order::NotUnderstood, |verb| Order::Known(verb, Recipient::MainProcess)));
     }
-    (!unit.is_drop_in || !reload.is_empty()).then(|| UnitControl {
+    if unit.is_drop_in && reload.is_empty() {
+        return None;
+    }
+    Some(UnitControl {
         name: unit.name.clone(),
         user: unit.text("Service.User").unwrap_or_default().to_owned(),
         restart: unit.text("Service.Restart").unwrap_or(if unit.is_drop_in { "" } else { "no" }).to_owned(),
@@ -73,8 +76,10 @@ fn of_command(command: &Command, earlier: &[Command]) -> Option<Vec<Order>> {
     };
     // A reload is usually guarded by a test that the server runs. The guard of anything else may never hold.
     let is_reload = matches!(verb, Verb::Reload | Verb::Hangup);
-    (command.certainty == Certainty::Sure || is_reload && command.certainty == Certainty::AtRunTime)
-        .then(|| recipients.into_iter().map(|recipient| Order::Known(verb, recipient)).collect())
+    if command.certainty != Certainty::Sure && (!is_reload || command.certainty != Certainty::AtRunTime) {
+        return None;
+    }
+    Some(recipients.into_iter().map(|recipient| Order::Known(verb, recipient)).collect())
 }
 
 fn unit_verb(word: &str) -> Option<Verb> {
@@ -137,7 +142,7 @@ impl Receiver<'_> {
             }
         }
         outcomes.dedup();
-        (outcomes.len() <= 1).then(|| outcomes.pop().unwrap_or(Outcome::Nothing))
+        if outcomes.len() <= 1 { Some(outcomes.pop().unwrap_or(Outcome::Nothing)) } else { None }
     }
 
     /// `None` if it may be another name of the server.
@@ -151,7 +156,7 @@ impl Receiver<'_> {
         };
         let is_other =
             !names_the_server(name) && !has_gap(name) && (unit.is_some() || name.contains("syslog"));
-        (name == own || is_other).then_some(name == own)
+        if name == own || is_other { Some(name == own) } else { None }
     }
 
     fn obey(&self, verb: Verb) -> Option<Outcome> {

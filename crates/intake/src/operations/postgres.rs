@@ -55,7 +55,8 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
     let archives = options.text("archive_mode").is_some_and(|mode| !is_off(mode))
         && options.text("archive_command").into_iter().chain(options.text("archive_library")).any(does_work);
     // Without a timeout, a quiet database keeps its last segment for any length of time.
-    if let Some(timeout) = options.get("archive_timeout").filter(|_| archives)
+    if archives
+        && let Some(timeout) = options.get("archive_timeout")
         && let Some(interval) = calendar::duration(timeout.value).filter(|interval| !interval.0.is_zero())
     {
         let schedule = Placed { value: Schedule::Every(interval), place: timeout.place.clone() };

@@ -95,7 +95,8 @@ impl<'r> Reader<'r> {
     pub fn record(&mut self, run: &Shell, trigger: Trigger, place: &Place) {
         let is_loose = |path: &PathBuf| self.loose.contains(path.as_path());
         let lacks_script = !is_loose(&place.file) && run.scripts.iter().any(is_loose);
-        let doubt = lacks_script.then_some("nothing was seen to install the script that it runs");
+        let doubt =
+            if lacks_script { Some("nothing was seen to install the script that it runs") } else { None };
         let doubt = doubt.or(run.scripts.iter().find_map(|path| self.doubted.get(path.as_path()).copied()));
         self.doubting(doubt, |reader| reader.record_commands(run, trigger, place));
     }
@@ -164,7 +165,13 @@ impl<'r> Reader<'r> {
         let schedule = match trigger {
             Trigger::Scheduled(schedule) => Some(schedule),
             Trigger::ByHand => None,
-            _ => command.repeats.then(|| pauses(&run.commands).map_or(Schedule::Unknown, Schedule::Every)),
+            _ => {
+                if command.repeats {
+                    Some(pauses(&run.commands).map_or(Schedule::Unknown, Schedule::Every))
+                } else {
+                    None
+                }
+            }
         };
         self.operations.details.backup.are_copied |= matches!(schedule, Some(Schedule::Every(_)))
             && backup_file::copies(command)
@@ -180,10 +187,9 @@ impl<'r> Reader<'r> {
                 &command.place.file,
                 if schedule.is_some() { FileRole::BackupJob } else { FileRole::UnscheduledBackupJob },
             );
-            run.scripts
-                .iter()
-                .filter(|_| schedule.is_some())
-                .for_each(|path| self.take(path, FileRole::BackupJob));
+            if schedule.is_some() {
+                run.scripts.iter().for_each(|path| self.take(path, FileRole::BackupJob));
+            }
         }
     }
 

@@ -44,7 +44,11 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
     for environments in roots.values() {
         let fitting: Vec<_> = environments.iter().filter(|stack| has_all_files(stack)).collect();
         let stack = fitting.first().copied().unwrap_or(&environments[0]);
-        let doubt = (fitting.len() != 1).then_some("nothing shows which variables it gets for this cluster");
+        let doubt = if fitting.len() != 1 {
+            Some("nothing shows which variables it gets for this cluster")
+        } else {
+            None
+        };
         reader.doubting(doubt, |reader| read(stack, reader));
         for object in stack.resources.iter().flat_map(objects::of_resource) {
             documents::read_loose(&object, reader);
@@ -144,7 +148,10 @@ fn backup(Resource { kind, name, values, place, .. }: &Resource) -> Option<Backu
         let schedule = interval.filter(|span| !span.0.is_zero()).map_or(Schedule::Unknown, Schedule::Every);
         return Some(BackupJob::new(Subject::Snapshots, placed(schedule), None));
     }
-    let cron = values.text_at("cron").or(values.text_at("schedule")).filter(|_| is_named_like_one(name))?;
+    if !is_named_like_one(name) {
+        return None;
+    }
+    let cron = values.text_at("cron").or(values.text_at("schedule"))?;
     let is = |key, wanted: bool| values.get(key).and_then(|flag| flag.parsed()) == Some(wanted);
     let schedule = if is("active", false) || is("paused", true) { TURNED_OFF } else { cron_schedule(&cron) };
     Some(BackupJob::new(Subject::Named, placed(schedule), Some(ONLY_NAMED)))

@@ -73,14 +73,20 @@ fn stays(upload: &Upload) -> bool {
 
 fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncertain<Placed<Kept>>> {
     if let Some(Placed { value, place }) = job.upload.clone() {
-        return stays(&value)
-            .then(|| Uncertain::new(Placed { value: Kept::InKubernetesService, place }, None));
+        return if stays(&value) {
+            Some(Uncertain::new(Placed { value: Kept::InKubernetesService, place }, None))
+        } else {
+            None
+        };
     }
-    let place = job.never_sent.clone().filter(|_| !deployment.operations.details.backup.are_copied)?;
+    if deployment.operations.details.backup.are_copied {
+        return None;
+    }
+    let place = job.never_sent.clone()?;
     if job.is_in_container {
         let may_leave =
             tree.sources().any(|source| uses(source, &REMOTE_MOUNTS) || uses(source, &VOLUME_BACKUPS));
-        let guess = may_leave.then_some("their volume is neither remote nor backed up");
+        let guess = if may_leave { Some("their volume is neither remote nor backed up") } else { None };
         return Some(Uncertain::new(Placed { value: Kept::InKubernetes, place }, guess));
     }
     deployment.files.iter().find(|file| job.is_local && file.taken_for == FileRole::BootScript)?;
@@ -115,7 +121,7 @@ fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
     let may_be_it =
         |bucket: &&Bucket| bucket.is_named_for_backups && (bucket.name.is_none() || upload.bucket.is_none());
     let bucket = named.or_else(|| only(buckets.filter(may_be_it)))?;
-    let guess = named.is_none().then_some("the backups go to this bucket");
+    let guess = if named.is_none() { Some("the backups go to this bucket") } else { None };
     let leaves_region = match bucket.leaves_region {
         Some(true) => read_unless(
             guess.or(upload.doubt).and(Some("only its name says that the job writes there")),
@@ -127,7 +133,7 @@ fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
     };
     deployment.facts.safeguards.add(Safeguard::BackupOffRegion, leaves_region);
     let backup = &mut deployment.operations.details.backup;
-    let unselected = bucket.may_be_selected.then_some("no backup plan selects that bucket");
+    let unselected = if bucket.may_be_selected { Some("no backup plan selects that bucket") } else { None };
     backup.bucket = Some(Uncertain::new(bucket.clone(), guess.or(unselected)));
     // The object that is kept longest counts.
     let expiries: Option<Vec<_>> = upload.objects.iter().map(|object| expiry(object, bucket)).collect();
@@ -178,7 +184,7 @@ fn link_alerts(job: &BackupJob, deployment: &mut Deployment, tree: &Tree) {
     } else if !tree.sources().any(may_watch) {
         // Only their names show what the alarms of a cloud watch.
         let is_certain = deployment.rules.is_some() && deployment.facts.monitoring.is_known();
-        let guess = (!is_certain).then_some("the alerts that were found are all that you have");
+        let guess = if is_certain { None } else { Some("the alerts that were found are all that you have") };
         deployment.operations.details.backup.unwatched = Some(Uncertain::new(best.place, guess));
     }
 }

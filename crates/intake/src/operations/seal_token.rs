@@ -47,7 +47,7 @@ pub(super) fn read_command(command: &Command, all: &[Command], operations: &mut 
     operations.notes.created_tokens.push(CreatedToken {
         parent,
         policies: policies.map(str::to_lowercase).collect(),
-        kind: (!is_open).then_some(if lasts { SealToken::Periodic } else { SealToken::Limited }),
+        kind: if is_open { None } else { Some(if lasts { SealToken::Periodic } else { SealToken::Limited }) },
         place: command.place.clone(),
     });
 }
@@ -63,7 +63,11 @@ fn created(deployment: &Deployment) -> Option<CreatedToken> {
     };
     let mut tokens = notes.created_tokens.iter().filter(|token| token.policies.iter().any(unseals));
     let first = tokens.next().filter(|token| token.kind.is_some())?;
-    tokens.all(|token| (token.kind, token.parent) == (first.kind, first.parent)).then(|| first.clone())
+    if tokens.all(|token| (token.kind, token.parent) == (first.kind, first.parent)) {
+        Some(first.clone())
+    } else {
+        None
+    }
 }
 
 pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree) {
@@ -93,7 +97,9 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
             let by_variable = process
                 .variable("TRANSIT_SEAL_DISABLE_RENEWAL")
                 .map(|value| matches!(&**value, "true" | "1"));
-            unrenewed.extend(by_variable.unwrap_or(seal.body.is_on("disable_renewal")).then_some(seal.place));
+            if by_variable.unwrap_or(seal.body.is_on("disable_renewal")) {
+                unrenewed.push(seal.place);
+            }
         } else if process.variables == KnownVariables::AsCommitted {
             tokenless.extend(
                 sightings

@@ -42,7 +42,8 @@ pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place
                 .fold(value.clone(), |text, specifier| text.replace(specifier, UNKNOWN)),
         );
     }
-    if let Some(file) = unit.get("Service.EnvironmentFile").filter(|_| run.variables.unset == Unset::Unknown)
+    if run.variables.unset == Unset::Unknown
+        && let Some(file) = unit.get("Service.EnvironmentFile")
     {
         let done = "The environment file is not among your files.";
         process.note_at(&file.place, FileDifference::minor(done, "its variables"));
@@ -87,7 +88,10 @@ fn known_variables(unit: &Unit, run: &Shell) -> Option<KnownVariables> {
         text.lines().any(|line| line.trim().starts_with("export ") && line.contains("_TOKEN="));
     let is_whole =
         !unit.is_drop_in && run.commands.len() == 1 && !text.lines().any(|line| line.starts_with('$'));
-    is_whole.then_some(if files.is_empty() || has_dropped_token {
+    if !is_whole {
+        return None;
+    }
+    Some(if files.is_empty() || has_dropped_token {
         KnownVariables::All
     } else {
         KnownVariables::AsCommitted
@@ -152,7 +156,9 @@ fn folders(unit: &Unit) -> Supervisor {
         !matches!(unit.text("Service.ProtectHome"), None | Some("no" | "false" | "off" | "0"));
     let mut read_only =
         [split(of_system), listed("ReadOnlyPaths", ""), listed("ReadOnlyDirectories", "")].concat();
-    read_only.extend(protects_home.then(|| "/home".to_owned()));
+    if protects_home {
+        read_only.push("/home".to_owned());
+    }
     let mut emptied = split(if unit.is_on("Service.PrivateTmp") { "/tmp /var/tmp" } else { "" });
     let exceptions = [
         ("ReadWritePaths", ""),
@@ -169,7 +175,8 @@ fn folders(unit: &Unit) -> Supervisor {
     }
     // An exception that is not known may be any folder.
     if read_only.is_empty() || writable.iter().any(|path| has_gap(path) || path.contains(['%', '$'])) {
-        (read_only, writable) = Default::default();
+        read_only = Default::default();
+        writable = Default::default();
     }
     Supervisor { read_only, writable, emptied, ..Supervisor::default() }
 }

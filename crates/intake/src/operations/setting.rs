@@ -60,8 +60,11 @@ impl Setting {
             let of_mysql = option("database").or((self.storage == "mysql").then(|| "vault".into()));
             self.database =
                 option("connection_url").map(|url| database(&url)).or(of_mysql).filter(|name| !has_gap(name));
-            self.options.store =
-                option("path").filter(|_| matches!(&*self.storage, "raft" | "file")).map(PathBuf::from);
+            self.options.store = if matches!(&*self.storage, "raft" | "file") {
+                option("path").map(PathBuf::from)
+            } else {
+                None
+            };
             self.options.max_parallel = option("max_parallel").and_then(|number| number.parse().ok());
         }
     }

@@ -66,7 +66,7 @@ fn kept(init: &Command, all: &[Command]) -> Option<Kept> {
     } else {
         let is_of_node = ["/etc/vault", "/opt/vault", "/vault/", "/etc/openbao", "/opt/openbao", "/openbao/"];
         let file = init.output.as_ref()?;
-        is_of_node.iter().any(|folder| file.starts_with(folder)).then_some(Kept::OnNode)
+        if is_of_node.iter().any(|folder| file.starts_with(folder)) { Some(Kept::OnNode) } else { None }
     }
 }
 
@@ -79,5 +79,5 @@ fn expiring_reviewer(all: &[Command]) -> Option<Place> {
     };
     let mut earlier = all[..all.len() - write.later(all).len()].iter().rev();
     let source = earlier.find(|command| is_bound(command) || command.after(&["get", "secret"]).is_some())?;
-    is_bound(source).then(|| write.place.clone())
+    if is_bound(source) { Some(write.place.clone()) } else { None }
 }

@@ -33,8 +33,11 @@ pub(super) fn doubt(script: &Source, path: &Path, tree: &Tree) -> Doubt {
             |source: &Source| source.file == script.file || source.mentions_any(&[stem(path), "COPY . "]);
         let is_in_image =
             || tree.sources().any(|source| source.mentions_any(&["image:", "FROM "]) && uses_it(source));
-        (interpreter == "/bin/sh" && needs_bash(&script.code_if_it_has(&[""])) && !is_in_image())
-            .then_some(LACKS_BASH)
+        if interpreter == "/bin/sh" && needs_bash(&script.code_if_it_has(&[""])) && !is_in_image() {
+            Some(LACKS_BASH)
+        } else {
+            None
+        }
     }
 }
 

@@ -116,7 +116,13 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
         _ if !is_modelled(timer) || !is_modelled(service) => {
             Some("its unit has a directive whose effect is not modelled")
         }
-        _ => (!timer.is_wanted()).then_some("the timer has no `WantedBy`, so it cannot be enabled"),
+        _ => {
+            if timer.is_wanted() {
+                None
+            } else {
+                Some("the timer has no `WantedBy`, so it cannot be enabled")
+            }
+        }
     };
     let run = service.run(&reader.machine);
     reader.doubting(doubt.or(service.doubt), |reader| reader.record(&run, Trigger::Scheduled(runs), place));
@@ -176,7 +182,8 @@ fn schedule(timer: &Unit, is_started_at_boot: bool) -> Schedule {
         (Some(_), None) => return NO_FIRST_RUN,
         (None, None) => return ONLY_ONCE,
     };
-    let delay = span("RandomizedDelaySec").flatten().filter(|_| !timer.is_on("Timer.FixedRandomDelay"));
+    let delay =
+        if timer.is_on("Timer.FixedRandomDelay") { None } else { span("RandomizedDelaySec").flatten() };
     Schedule::Every(delay.map_or(interval, |delay| Span(interval.0 + delay.0)))
 }
 
@@ -188,7 +195,13 @@ fn service(unit: &Unit, reader: &mut Reader) {
     let by_name = match unit.name.as_str() {
         _ if unit.get("Service.ExecStart").is_some() => None,
         "vault-agent.service" | "vault-proxy.service" | "openbao-agent.service" => Some(Mode::Client),
-        name => SERVERS.contains(&name).then_some(Mode::Server),
+        name => {
+            if SERVERS.contains(&name) {
+                Some(Mode::Server)
+            } else {
+                None
+            }
+        }
     };
     let names_server =
         |key| unit.all(key).iter().any(|option| option.value.split(' ').any(|name| SERVERS.contains(&name)));
@@ -285,9 +298,11 @@ fn restarts(unit: &Unit) -> Option<Placed<bool>> {
     let restart = unit.get("Service.Restart");
     let option = restart.or(unit.get("Service.ExecStart").filter(|_| !unit.is_drop_in))?;
     let value = matches!(&*option.value, "always" | "on-failure");
-    restart
-        .is_none_or(|option| !has_gap(&option.value))
-        .then(|| Placed { value, place: option.place.clone() })
+    if restart.is_none_or(|option| !has_gap(&option.value)) {
+        Some(Placed { value, place: option.place.clone() })
+    } else {
+        None
+    }
 }
 
 /// With systemd's defaults. `None` if the limit is off or not known.
@@ -306,6 +321,9 @@ fn start_limit(unit: &Unit) -> Option<Placed<StartLimit>> {
     };
     let place =
         unit.get("Service.StartLimitIntervalSec").or(burst).or(unit.get("Service.Restart"))?.place.clone();
-    (!unit.is_drop_in && limit.burst > 0 && !limit.interval.0.is_zero())
-        .then_some(Placed { value: limit, place })
+    if !unit.is_drop_in && limit.burst > 0 && !limit.interval.0.is_zero() {
+        Some(Placed { value: limit, place })
+    } else {
+        None
+    }
 }

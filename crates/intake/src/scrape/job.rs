@@ -121,7 +121,7 @@ fn obstacle(job: &Node) -> Option<&'static str> {
     } else {
         let targets = job.list("static_configs").iter().filter_map(|group| group.get("targets"));
         let mut parts = targets.chain(["scheme", "metrics_path"].into_iter().filter_map(|key| job.get(key)));
-        parts.any(is_open).then_some("its address has a placeholder")
+        if parts.any(is_open) { Some("its address has a placeholder") } else { None }
     }
 }
 

@@ -64,7 +64,7 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
         let written = job::for_drills(job, file, &mut rules);
         deployment.take(&job.place.file, FileRole::ScrapeConfiguration);
         rules.differences.extend(slow_intervals(job, file, &rules).into_iter().chain(undelivered(file)));
-        let silent = pages_nobody(file).filter(|_| configurations.len() == 1);
+        let silent = if configurations.len() == 1 { pages_nobody(file) } else { None };
         deployment.operations.details.saw(Property::NoAlertmanager, silent);
         can_run &= written.is_some();
         let Some(written) = written else { continue };
@@ -78,7 +78,7 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
         }
         first.get_or_insert(job.place.clone());
     }
-    if let Some(place) = first.filter(|_| can_run) {
+    if can_run && let Some(place) = first {
         rules.labels.insert("job".to_owned(), job::label(&jobs[0]));
         for name in others.iter().filter_map(|(_, job)| job.text("job_name")) {
             if jobs.iter().all(|known| known["job_name"] != name) {
@@ -149,8 +149,10 @@ fn slow_intervals(job: &Node, file: &Node, rules: &Rules) -> Option<FileDifferen
 
 /// With `remote_write`, another system may evaluate the same rules.
 fn pages_nobody(file: &Node) -> Option<Place> {
-    let rule_files =
-        file.get("rule_files").filter(|_| file.get("alerting").or(file.get("remote_write")).is_none())?;
+    if file.get("alerting").or(file.get("remote_write")).is_some() {
+        return None;
+    }
+    let rule_files = file.get("rule_files")?;
     Some(rule_files.place.clone())
 }
 

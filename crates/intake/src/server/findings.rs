@@ -96,11 +96,15 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
         };
         let reworded =
             Finding::of_harm(finding.code, harm(&finding, node, facts), what).at([text.source.place(*line)]);
-        (is_certain && counts && !text.guessed_lines.contains(line)).then(|| Finding {
-            shown_by,
-            guesses: guess_of_version(&finding).into_iter().collect::<Vec<_>>(),
-            ..reworded.advising(advice)
-        })
+        if is_certain && counts && !text.guessed_lines.contains(line) {
+            Some(Finding {
+                shown_by,
+                guesses: guess_of_version(&finding).into_iter().collect::<Vec<_>>(),
+                ..reworded.advising(advice)
+            })
+        } else {
+            None
+        }
     };
     check(&assumed).into_iter().filter_map(in_own_words).collect()
 }

@@ -168,7 +168,7 @@ impl Node {
 }
 
 fn literal(value: &Hcl) -> Option<String> {
-    value.text().filter(|_| !value.is_template())
+    if value.is_template() { None } else { value.text() }
 }
 
 fn host_and_port(url: &str) -> Option<String> {

@@ -41,7 +41,7 @@ fn single_join(node: &Node) -> Option<Place> {
         })
     };
     let others: Vec<_> = joins.addresses.iter().filter(|address| !node.is_at(address)).collect();
-    matches!(others[..], [only] if is_of_one_node(only)).then_some(joins.place)
+    if matches!(others[..], [only] if is_of_one_node(only)) { Some(joins.place) } else { None }
 }
 
 /// `1`, `true` and `"true"` count as the same value, and `false` as none.

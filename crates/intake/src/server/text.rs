@@ -66,8 +66,11 @@ pub fn shape(text: &str) -> Option<Shape> {
     let has_only_known =
         !entries.is_empty() && entries.iter().all(|entry| is_known(entry.name()) && is_plain(entry));
     let has_stanza = shape.has_storage || shape.has_listener || shape.has_seal;
-    (shape.has_storage && shape.has_listener || !is_foreign && (has_stanza || has_only_known))
-        .then_some(shape)
+    if shape.has_storage && shape.has_listener || !is_foreign && (has_stanza || has_only_known) {
+        Some(shape)
+    } else {
+        None
+    }
 }
 
 /// Only a text with both stanzas is taken, so that the error in it is reported.
@@ -81,7 +84,7 @@ fn shape_of_broken(text: &str) -> Option<Shape> {
         }
     };
     let is_whole = (has("storage") || has("backend")) && has("listener");
-    is_whole.then_some(Shape { has_storage: true, has_listener: true, ..Shape::default() })
+    if is_whole { Some(Shape { has_storage: true, has_listener: true, ..Shape::default() }) } else { None }
 }
 
 fn opens(line: &str, name: &str) -> bool {

@@ -108,5 +108,5 @@ pub(super) fn inline_script(words: &[String]) -> Option<&[String]> {
     let takes_it = is_shell(program) && own_operands == 0
         || matches!(program, "su" | "runuser" | "flock") && own_operands <= 1;
     let script = flag + words[flag..].iter().position(|word| !word.starts_with('-'))?;
-    takes_it.then(|| &words[script..])
+    if takes_it { Some(&words[script..]) } else { None }
 }

@@ -34,7 +34,9 @@ pub(super) fn builtin(
             };
             shell.leaves = Some(scope);
             let succeeds = words.first().and_then(|code| code.parse().ok()).map(|code: u8| code == 0);
-            shell.returns.extend((scope == Scope::Function).then_some((succeeds, shell.branch)));
+            if scope == Scope::Function {
+                shell.returns.push((succeeds, shell.branch));
+            }
             if matches!(words[..], [] | ["0"]) {
                 shell.loop_may_end |= matches!(scope, Scope::Script | Scope::Loop);
                 let is_doubtful = shell.branch == Certainty::Doubtful;
@@ -43,13 +45,14 @@ pub(super) fn builtin(
         }
         ("export" | "readonly" | "local" | "declare", _) => {
             let names = words.iter().filter_map(|word| word.split('=').next());
-            shell
-                .variables
-                .exports
-                .extend(names.filter(|_| program != "local").map(|name| (name.to_owned(), true)));
+            if program != "local" {
+                shell.variables.exports.extend(names.map(|name| (name.to_owned(), true)));
+            }
             for (name, value) in words.iter().filter_map(|word| word.split_once('=')) {
                 let before = shell.variables.values.insert(name.into(), value.into());
-                shell.hidden.extend((program == "local").then(|| (name.to_owned(), before)));
+                if program == "local" {
+                    shell.hidden.push((name.to_owned(), before));
+                }
             }
         }
         ("unset", names) => names.iter().for_each(|name| shell.variables.set(name, "")),

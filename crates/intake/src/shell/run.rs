@@ -65,7 +65,7 @@ impl Shell<'_> {
                     };
                     let next = self.in_branch(certainty, |shell| shell.pipeline(pipeline));
                     // `program && exit` asks how the program has ended.
-                    self.leaves = self.leaves.filter(|_| status != Status::Presumed);
+                    self.leaves = if status != Status::Presumed { self.leaves } else { None };
                     status.joined(needs, next)
                 }
             };
@@ -382,7 +382,8 @@ impl Shell<'_> {
             foreign_script: found.map(|text| text.source),
         };
         self.steps += command.environment.values().map(String::len).sum::<usize>() >> 12;
-        let remote_shell = words.iter().position(|word| is_shell(word)).filter(|_| command.is_remote());
+        let remote_shell =
+            if command.is_remote() { words.iter().position(|word| is_shell(word)) } else { None };
         self.commands.push(command);
         if let Some(index) = remote_shell {
             return self.command(&words[index..], place);

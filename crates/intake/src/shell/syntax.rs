@@ -157,7 +157,8 @@ impl Parser<'_> {
             Token::Word(word) => Some(Target::Word(word)),
             Token::Heredoc { body, first_line, is_literal } => {
                 let mut body = Source::implied(&self.source.place(first_line), body);
-                (body.indent, body.is_editable) = (self.source.indent, self.source.is_editable);
+                body.indent = self.source.indent;
+                body.is_editable = self.source.is_editable;
                 body.origins = self.source.origins_of(&body.text, first_line);
                 Some(Target::Heredoc { body, is_literal })
             }

@@ -85,7 +85,8 @@ fn server(entry: Entry) -> Result<(Product, Option<String>)> {
     let (name, version) = text.split_once('@').unzip();
     let name = name.unwrap_or(&text);
     let product = Product::ALL.into_iter().find(|product| product.name().eq_ignore_ascii_case(name));
-    let product = product.filter(|_| version.is_none_or(|version| Version::parse(version).is_some()));
+    let product =
+        if version.is_none_or(|version| Version::parse(version).is_some()) { product } else { None };
     let form = "`vault` or `openbao`, with or without a version; write for example `server: vault@1.21.4`";
     let version = version.map(|version| version.trim_start_matches('v').to_owned());
     Ok((product.ok_or_else(|| entry.must_be(form))?, version))
@@ -93,7 +94,9 @@ fn server(entry: Entry) -> Result<(Product, Option<String>)> {
 
 pub fn stanza_types(stanza: &str) -> Vec<&'static str> {
     let mut types = all_types(stanza);
-    types.extend((stanza == "seal").then_some(SHAMIR));
+    if stanza == "seal" {
+        types.insert(SHAMIR);
+    }
     types.into_iter().collect::<Vec<_>>()
 }
 

@@ -140,7 +140,8 @@ fn has_promises(text: &str) -> bool {
             .map(|pair| (word(pair.0), Value::String(word(pair.1))))
             .collect()
     };
-    let in_braces = text.trim_start().starts_with('{').then(|| serde_saphyr::from_str(text).ok());
+    let in_braces =
+        if text.trim_start().starts_with('{') { Some(serde_saphyr::from_str(text).ok()) } else { None };
     let keys: Map<String, Value> = in_braces.flatten().unwrap_or_else(by_line);
     keys.get("kind").is_some_and(|kind| kind == "deployment")
         || ["slo", "rto", "rpo"].iter().any(|key| keys.contains_key(*key))

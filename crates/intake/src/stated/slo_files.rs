@@ -25,8 +25,11 @@ pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iter
     }
     let promises = &mut deployment.promises;
     let strictest = all.into_iter().max_by(|a, b| a.value.total_cmp(&b.value));
-    if let Some(Placed { value, place }) = strictest.filter(|_| promises.slo_percent.is_none()) {
-        (promises.slo_percent, promises.slo_file) = (Some(value), Some(place.file));
+    if promises.slo_percent.is_none()
+        && let Some(Placed { value, place }) = strictest
+    {
+        promises.slo_percent = Some(value);
+        promises.slo_file = Some(place.file);
     }
 }
 

@@ -119,7 +119,7 @@ fn other_environments<'f>(site: &Site, files: &mut Vec<&'f File>) -> Vec<&'f Fil
     // Beside `haproxy.cfg`, a `dev/haproxy.cfg` is not the one in use.
     let shared: HashSet<_> = shared.iter().map(|file| discriminant(&file.kind)).collect();
     let is_variant = marked.iter().any(|file| shared.contains(&discriminant(&file.kind)));
-    let only = all.first().copied().filter(|_| all.len() == 1 && !is_variant);
+    let only = if all.len() == 1 && !is_variant { all.first().copied() } else { None };
     let chosen = site.environment().or(has_production.then_some(PRODUCTION)).or(only);
     files
         .extract_if(.., |file| file.location.environment().is_some_and(|name| Some(name) != chosen))

@@ -53,7 +53,9 @@ impl Companions<'_> {
             deployment.take(&file.path, file.taken_for);
         }
         let facts = self.facts(deployment);
-        if let Some(place) = facts.route.place().filter(|_| !deployment.facts.route.is_known()) {
+        if !deployment.facts.route.is_known()
+            && let Some(place) = facts.route.place()
+        {
             deployment.take(&place.file, FileRole::LoadBalancer);
         }
         facts
@@ -188,7 +190,7 @@ fn take(deployment: &mut Deployment, path: &Path, kind: &Kind) {
 fn take_balancer(deployment: &mut Deployment, path: &Path, balancer: &Balancer) {
     let route = &deployment.facts.route;
     let is_other_route = route.known().is_some_and(|route| *route != Route::Program(balancer.program));
-    if let Some(place) = route.place().filter(|_| is_other_route) {
+    if is_other_route && let Some(place) = route.place() {
         let reason =
             format!("{place} shows another route; if clients do not use this one, list it under `reviewed`");
         deployment.leave(path, &reason);

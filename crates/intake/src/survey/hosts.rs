@@ -43,7 +43,8 @@ pub fn hosts(
         note_guesses(node, process);
         if is_found && node.is_uncertain() {
             // A volume may be among what is not known.
-            (process.supervisor.emptied, process.supervisor.read_only) = Default::default();
+            process.supervisor.emptied = Default::default();
+            process.supervisor.read_only = Default::default();
         }
         note_foreign_name(names, configuration, process);
         process.supervisor.unseals =

@@ -213,7 +213,9 @@ fn all_clusters(
         let found = files.iter().filter_map(|file| data::find(file.source()?));
         all.extend(found.map(|found| Cluster { doubt: doubt.clone(), ..Cluster::new(found, root) }));
     }
-    if let Some(record) = record.filter(|_| all.is_empty()) {
+    if all.is_empty()
+        && let Some(record) = record
+    {
         let running = Cluster::new(Deployed::new(RUNNING, api_place(&record.address)), root);
         let site = Site { locations: vec![Location::default()], ..Site::default() };
         all.push(Cluster { site, is_plain: true, ..running });
@@ -262,7 +264,9 @@ fn assemble_all(
             names[only] = alone;
         }
     }
-    if let Some(record) = record.filter(|_| clusters[0].deployed.by == RUNNING) {
+    if let Some(record) = record
+        && clusters[0].deployed.by == RUNNING
+    {
         names[0].clone_from(&record.name);
     }
     // The files beside a configuration that cannot be used must not go to another one.

@@ -43,7 +43,7 @@ impl Draft {
             return Some("nothing shows how that text reaches a server");
         }
         let is_split = self.pieces.len() > 1 && !self.pieces.iter().all(Piece::is_in_configuration_folder);
-        is_split.then_some("nothing shows that a server reads these files together")
+        if is_split { Some("nothing shows that a server reads these files together") } else { None }
     }
 }
 

@@ -21,7 +21,7 @@ pub fn seen(files: &[File]) -> String {
         let is_named = |file: &&&File| file.location.parts().any(names_the_server);
         let first = files.iter().find(is_named).unwrap_or(&files[0]);
         let cause = error_in(first).map(|error| format!(" ({error})")).unwrap_or_default();
-        let more = (files.len() > 1).then(|| format!(", and {} more", files.len() - 1));
+        let more = if files.len() > 1 { Some(format!(", and {} more", files.len() - 1)) } else { None };
         format!(
             "\n  {}: {}{cause}{}",
             kind.kind(),

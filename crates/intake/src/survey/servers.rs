@@ -37,7 +37,7 @@ pub fn settle(cluster: &mut Cluster, facts: &mut Facts, stated: &Facts) -> Resul
             let reason = "no configuration with this storage was found";
             facts.configuration = Fact::guessed(Configuration::Defaults, reason);
         }
-        let reported = facts.configuration.place().filter(|_| facts.reported_options.is_some());
+        let reported = if facts.reported_options.is_some() { facts.configuration.place() } else { None };
         let place = reported.or(facts.storage.place()).unwrap_or(&deployed.place);
         nodes = vec![Node::read(vec![server::of_facts(facts, place)])?];
     }

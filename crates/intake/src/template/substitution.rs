@@ -114,5 +114,9 @@ fn value(inside: &str, variables: &Variables) -> Option<String> {
         Some(scalar @ (Value::Bool(_) | Value::Number(_))) => scalar.to_string(),
         Some(_) => return None,
     };
-    (text.len() <= VALUE_BYTES_MAX && !text.contains(['\n', '$']) && !text.contains("{{")).then_some(text)
+    if text.len() <= VALUE_BYTES_MAX && !text.contains(['\n', '$']) && !text.contains("{{") {
+        Some(text)
+    } else {
+        None
+    }
 }

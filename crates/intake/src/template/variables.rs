@@ -44,7 +44,7 @@ impl VariableFile {
         } else {
             return None;
         };
-        (!variables.is_empty()).then(|| Self { path: path.clone(), rank, variables })
+        if variables.is_empty() { None } else { Some(Self { path: path.clone(), rank, variables }) }
     }
 }
 
@@ -55,7 +55,7 @@ pub fn script_variables(text: &str) -> Variables {
     for line in text.lines() {
         let line = line.trim().trim_start_matches("export ").trim_start_matches("readonly ");
         let Some((name, value)) = line.split_once('=').filter(|(name, _)| is_name(name)) else { continue };
-        let value = literal(value).filter(|_| !variables.contains_key(name));
+        let value = if variables.contains_key(name) { None } else { literal(value) };
         // A value that is a template of nothing is unknown.
         variables.insert(name.to_owned(), value.unwrap_or_else(|| "{{}}".into()));
     }
@@ -65,8 +65,11 @@ pub fn script_variables(text: &str) -> Variables {
 fn assignments<'t>(lines: impl Iterator<Item = &'t str>) -> Variables {
     let assignment = |line: &str| {
         let (name, value) = line.trim().trim_start_matches("export ").split_once('=')?;
-        is_name(name.trim())
-            .then_some((name.trim().to_owned(), literal(value).unwrap_or_else(|| "{{}}".into())))
+        if is_name(name.trim()) {
+            Some((name.trim().to_owned(), literal(value).unwrap_or_else(|| "{{}}".into())))
+        } else {
+            None
+        }
     };
     lines.filter_map(assignment).collect()
 }
@@ -110,6 +113,8 @@ fn inventory(text: &str) -> Variables {
             }
         }
     }
-    variables.extend((!groups.is_empty()).then(|| ("groups".to_owned(), groups.into())));
+    if !groups.is_empty() {
+        variables.insert("groups".to_owned(), groups.into());
+    }
     variables
 }

@@ -111,7 +111,9 @@ impl Evaluator<'_> {
         let mut groups = BTreeMap::<String, Vec<Value>>::new();
         let Some(pairs) = collection.pairs() else { return Some(Value::unknown_from(&[collection])) };
         for pair in pairs {
-            Budget::spend(self.bound.len()).then_some(())?;
+            if !Budget::spend(self.bound.len()) {
+                return None;
+            }
             let inner = self.in_loop(each.intro.key_var.as_ref(), &each.intro.value_var, pair);
             let condition = each.cond.as_ref().map_or(true.into(), |filter| inner.value(&filter.expr));
             doubt = doubt.or(condition.any_doubt());
@@ -155,7 +157,7 @@ impl Evaluator<'_> {
                 splat => {
                     // An index after `.*` picks from the result, and one after `[*]` from each item.
                     let index = rest.iter().position(|step| matches!(**step, TraversalOperator::Index(_)));
-                    let end = index.filter(|_| matches!(splat, TraversalOperator::AttrSplat(_)));
+                    let end = if matches!(splat, TraversalOperator::AttrSplat(_)) { index } else { None };
                     let (of_each, after) = rest.split_at(end.unwrap_or(rest.len()));
                     value = within_budget(|| self.splat(&value, of_each));
                     steps = after;
@@ -190,7 +192,11 @@ impl Evaluator<'_> {
             ("filebase64", [path]) => functions::call("base64encode", &[self.file(path)]),
             ("fileexists", [path]) if path.text().is_some() => {
                 let is_missing = self.file(path).is_unknown();
-                let doubt = is_missing.then(|| "it depends on a file that is not among yours".into());
+                let doubt = if is_missing {
+                    Some("it depends on a file that is not among yours".into())
+                } else {
+                    None
+                };
                 Value::from(!is_missing).doubted(&path.any_doubt()).doubted(&doubt)
             }
             ("fileset", [folder, pattern]) => self.fileset(folder, pattern).unwrap_or_default(),
@@ -209,7 +215,7 @@ impl Evaluator<'_> {
         let mut names = self.scope.names_in(&format!("{}/{inner}", folder.text()?));
         names.retain(|name| name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)));
         let set = Value::from(Data::Set(names.iter().map(|name| format!("{inner}{name}").into()).collect()));
-        (!names.is_empty()).then(|| set.doubted(&folder.doubt).doubted(&pattern.doubt))
+        if names.is_empty() { None } else { Some(set.doubted(&folder.doubt).doubted(&pattern.doubt)) }
     }
 
     pub fn file(&self, path: &Value) -> Value {
@@ -221,9 +227,11 @@ impl Evaluator<'_> {
     pub fn body(&self, body: &Body, address: &Rc<str>) -> Entries {
         let mut blocks = BTreeMap::<&str, Vec<Value>>::new();
         for block in body.blocks() {
-            let (name, found) = match block.labels.first().filter(|_| block.has_ident("dynamic")) {
-                Some(name) => (name.as_str(), self.dynamic(name.as_str(), &block.body, address)),
-                None => (block.ident.as_str(), Value::from_iter([self.block(block, address)])),
+            let (name, found) = match block.labels.first() {
+                Some(name) if block.has_ident("dynamic") => {
+                    (name.as_str(), self.dynamic(name.as_str(), &block.body, address))
+                }
+                _ => (block.ident.as_str(), Value::from_iter([self.block(block, address)])),
             };
             blocks.entry(name).or_default().push(found);
         }

@@ -34,7 +34,7 @@ fn choose(name: &str, arguments: &[Value]) -> Option<Value> {
     let fails = |value: &Value| value.parts().into_iter().any(Value::is_error);
     if let ("can", [value]) = (name, arguments) {
         let is_decided = fails(value) || value.is_wholly_known();
-        return is_decided.then(|| Value::from(!fails(value)).doubted(&value.any_doubt()));
+        return if is_decided { Some(Value::from(!fails(value)).doubted(&value.any_doubt())) } else { None };
     }
     let chosen = arguments.iter().position(|value| match name {
         "try" => !fails(value),
@@ -132,7 +132,11 @@ fn compute(name: &str, arguments: &[Value]) -> Option<Value> {
 }
 
 fn range(from: usize, to: usize, step: usize) -> Option<Value> {
-    (step > 0 && to.checked_sub(from)? <= RANGE_MAX).then(|| (from..to).step_by(step).collect())
+    if step > 0 && to.checked_sub(from)? <= RANGE_MAX {
+        Some((from..to).step_by(step).collect())
+    } else {
+        None
+    }
 }
 
 /// `None` if an item cannot be compared.
@@ -154,7 +158,11 @@ fn flatten(items: &[Value]) -> Option<Vec<Value>> {
 }
 
 fn may_be_lists(list: &Value) -> super::value::Doubt {
-    list.all("").iter().any(Value::is_unknown).then(|| "an unknown item of `flatten` may be a list".into())
+    if list.all("").iter().any(Value::is_unknown) {
+        Some("an unknown item of `flatten` may be a list".into())
+    } else {
+        None
+    }
 }
 
 /// The attributes of different resources are taken to differ.
@@ -165,5 +173,5 @@ fn distinct(list: &Value) -> Option<Vec<Value>> {
         seen.insert((item.to_json().to_string(), item.is_unknown().then(|| item.references.clone())))
     };
     let can_tell = items.iter().all(|item| item.is_wholly_known() || is_attribute(item));
-    can_tell.then(|| items.iter().filter(is_new).cloned().collect())
+    if can_tell { Some(items.iter().filter(is_new).cloned().collect()) } else { None }
 }

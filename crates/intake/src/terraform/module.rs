@@ -44,7 +44,9 @@ pub fn evaluate(root: &Module, inputs: &Inputs, modules: &Modules, tree: &Tree) 
     });
     let mut stack = run.stack.take();
     stack.providers.add_lock_file(root, tree);
-    stack.skipped.extend(start.filter(|_| is_cut_short).cloned());
+    if is_cut_short {
+        stack.skipped.extend(start.cloned());
+    }
     stack
 }
 
@@ -243,7 +245,7 @@ impl<'m> Frame<'_, 'm> {
             None if self.instance.call.is_some() => default()?,
             None => default()?.doubted(&self.run.inputs.doubt),
         };
-        let passed = self.run.inputs.passed.get(name).filter(|_| self.instance.call.is_none());
+        let passed = if self.instance.call.is_none() { self.run.inputs.passed.get(name) } else { None };
         let value =
             value.doubted(&passed.map(|file| format!("{} may set `{name}` too", file.display()).into()));
         let value =
@@ -312,7 +314,8 @@ impl<'m> Frame<'_, 'm> {
         if !Budget::spend(ITEM_STEPS) {
             return Value::default();
         }
-        let callee = self.instance.module.callee(declaration).filter(|_| resource.kind == REMOTE_MODULE);
+        let callee =
+            if resource.kind == REMOTE_MODULE { self.instance.module.callee(declaration) } else { None };
         if let Some(module) = callee.and_then(|folder| self.run.modules.get(&folder)) {
             let bound = evaluator.bound.clone();
             let call = Call {

@@ -46,7 +46,9 @@ pub fn node(value: &Value, outer: &Place) -> Node {
         yaml_tree::Value::List(items.iter().map(|item| node(item, place)).collect())
     } else if let Some(entries) = value.entries() {
         yaml_tree::Value::Map(entries.iter().map(|(key, item)| (key.clone(), node(item, place))).collect())
-    } else if let Some(text) = value.rendered().filter(|_| value.written().contains('\n')) {
+    } else if let Some(text) = value.rendered()
+        && value.written().contains('\n')
+    {
         yaml_tree::Value::Text(text.source(place))
     } else {
         return Node::from_json(&value.to_json(), place);

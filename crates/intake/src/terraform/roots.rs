@@ -125,7 +125,7 @@ fn owner(shown: &Shown, text: &str, roots: &[Root]) -> Option<usize> {
         ranked.entry((nearness, is_named, agrees, absent)).or_default().push(index);
     }
     let (_, best) = ranked.pop_last()?;
-    (best.len() == 1).then(|| best[0])
+    if best.len() == 1 { Some(best[0]) } else { None }
 }
 
 impl<'m> Root<'m> {
@@ -287,8 +287,11 @@ fn of_terragrunt<'m>(
         return None;
     };
     let has_more = inputs.is_unknown() || body.get("include").is_some();
-    let doubt =
-        has_more.then(|| "it rests on a default, which other inputs of Terragrunt may override".into());
+    let doubt = if has_more {
+        Some("it rests on a default, which other inputs of Terragrunt may override".into())
+    } else {
+        None
+    };
     // Files of variables win over inputs.
     let beside = tree.children(&folder).chain(tree.children(&module.folder));
     let mut skipped: Vec<_> =
@@ -296,7 +299,9 @@ fn of_terragrunt<'m>(
     skipped.extend(body.get("terraform.extra_arguments").map(|_| place.clone()));
     let may_override =
         |path: &Value| path.text().is_none_or(|path| path.contains("override") || path.contains(".tfvars"));
-    skipped.extend(body.all("generate.path").iter().any(may_override).then(|| place.clone()));
+    if body.all("generate.path").iter().any(may_override) {
+        skipped.push(place.clone());
+    }
     let files = vec![unit.file.clone()];
     let root = Root {
         inputs: Inputs { values, doubt, ..Inputs::default() },

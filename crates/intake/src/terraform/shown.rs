@@ -67,7 +67,9 @@ impl Shown {
         let mut written: HashMap<_, _> =
             sources.resources.iter().map(|resource| (resource.address.clone(), resource)).collect();
         for resource in &mut self.resources {
-            if let Some(own) = written.remove(&resource.address).filter(|_| sources.skipped.is_empty()) {
+            if let Some(own) = written.remove(&resource.address)
+                && sources.skipped.is_empty()
+            {
                 resource.values = filled(&resource.values, &own.values);
             }
         }

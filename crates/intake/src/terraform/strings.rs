@@ -91,7 +91,13 @@ fn replace(text: &str, old: &str, new: &str) -> Option<String> {
             Some(Regex::new(pattern).ok()?.replace_all(text, new).into_owned())
         }
         Some(_) => None,
-        None => fits(text.matches(old).count()).then(|| text.replace(old, new)),
+        None => {
+            if fits(text.matches(old).count()) {
+                Some(text.replace(old, new))
+            } else {
+                None
+            }
+        }
     }
 }
 

@@ -89,7 +89,7 @@ impl Module {
     /// The folder of a module that this one calls, unless it has to be fetched.
     pub fn callee(&self, call: Declaration) -> Option<PathBuf> {
         let source = call.argument("source")?.as_str()?;
-        source.starts_with('.').then(|| normalised(&self.folder.join(source)))
+        if source.starts_with('.') { Some(normalised(&self.folder.join(source))) } else { None }
     }
 }
 

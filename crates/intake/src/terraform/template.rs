@@ -151,13 +151,13 @@ fn insert(value: &Value, line: usize, text: &mut Text) {
     let has_lines = content.trim_end().contains('\n');
     let begins_line =
         text.content.trim_end_matches([' ', '\t']).chars().next_back().is_none_or(|last| last == '\n');
-    let written = value.rendered().zip(value.place.as_deref()).filter(|_| has_lines);
+    let written = if has_lines { value.rendered().zip(value.place.as_deref()) } else { None };
     let mut origins = written.into_iter().flat_map(|(inner, place)| inner.origins(place));
     for piece in content.split_inclusive('\n') {
         push(piece, line, text);
         text.inserted.extend(origins.next().map(|origin| (text.lines.len() - 1, origin)));
     }
-    let doubt = value.doubt.as_deref().filter(|_| !value.is_unknown());
+    let doubt = if value.is_unknown() { None } else { value.doubt.as_deref() };
     let certain = match (doubt, &value.data) {
         (None, _) => Some(content.as_str()),
         (_, Data::Encoded { .. }) => None,

@@ -80,5 +80,5 @@ pub fn decoded(encoded: &str) -> Option<String> {
     }
     let mut text = String::new();
     flate2::read::GzDecoder::new(&bytes[..]).take(BYTES_MAX as u64).read_to_string(&mut text).ok()?;
-    (text.len() < BYTES_MAX).then_some(text)
+    if text.len() < BYTES_MAX { Some(text) } else { None }
 }

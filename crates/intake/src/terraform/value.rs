@@ -367,6 +367,10 @@ impl Value {
         let is_same = self.to_json() == other.to_json();
         // Whether `1` equals `"1"` depends on conversions that providers and conditions make.
         let differs_in_type = !is_same && self.text().is_some() && self.text() == other.text();
-        (self.is_wholly_known() && other.is_wholly_known() && !differs_in_type).then_some(is_same)
+        if self.is_wholly_known() && other.is_wholly_known() && !differs_in_type {
+            Some(is_same)
+        } else {
+            None
+        }
     }
 }

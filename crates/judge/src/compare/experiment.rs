@@ -31,14 +31,14 @@ pub fn changes(a: &[PastRun], b: &[PastRun]) -> Option<Vec<String>> {
         let of =
             |run: &PastRun| (run.info.scenario.deployment.config.is_some(), settings(&run.info.scenario));
         let first = of(runs.first()?);
-        runs.iter().all(|run| of(run) == first).then_some(first)
+        if runs.iter().all(|run| of(run) == first) { Some(first) } else { None }
     };
     let (a_has_config, a) = shared(a)?;
     let (b_has_config, b) = shared(b)?;
     let names: BTreeSet<&String> =
         a.keys().chain(b.keys()).filter(|name| a.get(*name) != b.get(*name)).collect();
     let line = |name| format!("{name}: {} in A, {} in B", shown(a.get(name)), shown(b.get(name)));
-    (a_has_config == b_has_config).then(|| names.into_iter().map(line).collect())
+    if a_has_config == b_has_config { Some(names.into_iter().map(line).collect()) } else { None }
 }
 
 /// The run without all that [`changes`] accounts for.
@@ -46,9 +46,12 @@ pub fn without_settings(info: &RunInfo) -> RunInfo {
     let mut info = info.clone();
     let Scenario { deployment, server, blueprint, .. } = &mut info.scenario;
     if deployment.config.take().is_some() {
-        (server.performance_multiplier, server.open_metrics) = (None, false);
-        (deployment.storage, blueprint.seal.kind) = (Storage::default(), SealKind::Shamir);
-        (blueprint.tls.enabled, blueprint.tls.min_version) = (false, String::new());
+        server.performance_multiplier = None;
+        server.open_metrics = false;
+        deployment.storage = Storage::default();
+        blueprint.seal.kind = SealKind::Shamir;
+        blueprint.tls.enabled = false;
+        blueprint.tls.min_version = String::new();
         info.overrides.retain(|line| !OF_SERVER_CONFIG.iter().any(|start| line.starts_with(start)));
     }
     for balancer in &mut deployment.client_path.balancers {

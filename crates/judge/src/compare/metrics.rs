@@ -106,7 +106,9 @@ mod tests {
         result.objectives.retain(|row| row.id == "failover.mttr");
         let mut counts = |verdict, interval| {
             let row = &mut result.objectives[0];
-            (row.verdict, row.interval, row.measured) = (verdict, interval, Some(60.1));
+            row.verdict = verdict;
+            row.interval = interval;
+            row.measured = Some(60.1);
             from_result(&result).next().unwrap().counts
         };
         assert!(counts(Verdict::Pass, None) && counts(Verdict::Fail, None));

@@ -122,7 +122,7 @@ fn usage(a: &[PastRun], b: &[PastRun]) -> Vec<FigureComparison> {
         let (unit, per_unit) = unit_of(gauge);
         let level = |run: &PastRun| Some(*run.result.growth()?.levels.get(&gauge)? as f64 / per_unit);
         let [a, b] = [a, b].map(|runs| runs.iter().filter_map(level).collect::<Vec<_>>());
-        (!a.is_empty() && !b.is_empty()).then(|| figure(id, unit, Direction::Lower, &a, &b))
+        if !a.is_empty() && !b.is_empty() { Some(figure(id, unit, Direction::Lower, &a, &b)) } else { None }
     };
     USAGE.into_iter().filter_map(compared).collect()
 }
@@ -172,7 +172,7 @@ fn figure(id: &str, unit: &str, direction: Direction, a: &[f64], b: &[f64]) -> F
         a: sample(a),
         b: sample(b),
         not_counted: [0, 0],
-        p: enough.then(|| chance(a, b)),
+        p: if enough { Some(chance(a, b)) } else { None },
         change: Change::TooFewRuns,
     }
 }

@@ -57,7 +57,7 @@ impl Clocks {
                 let healed_ms = fault.healed_ms().unwrap_or(f64::INFINITY);
                 periods.push((fault.requested_ms, healed_ms, *by_s));
                 // A hook takes effect at an unknown moment, and the host may correct its clock at any time.
-                if let Some(applied_ms) = fault.applied_ms().filter(|_| is_exact) {
+                if is_exact && let Some(applied_ms) = fault.applied_ms() {
                     periods.push((right_from_ms, applied_ms, 0));
                     right_from_ms = fault.heal_requested_ms.unwrap_or(healed_ms);
                 }
@@ -112,7 +112,7 @@ impl Clocks {
         let Some(clock) = self.by_node.get(node) else { return vec![shown_ms] };
         let moment_ms = |by_s: &i64| {
             let t_ms = shown_ms - *by_s as f64 * 1e3;
-            clock.offsets.touching(t_ms, t_ms).any(|then_s| then_s == by_s).then_some(t_ms)
+            if clock.offsets.touching(t_ms, t_ms).any(|then_s| then_s == by_s) { Some(t_ms) } else { None }
         };
         clock.distinct.iter().rev().filter_map(moment_ms).collect()
     }

@@ -69,7 +69,7 @@ pub fn samples_for_quantile(quantile: f64, share: f64) -> Option<u64> {
     let by_distance = (Z * Z * quantile * (1.0 - quantile) / (distance * distance)).ceil();
     let at_least = (TAIL.ln() / quantile.ln()).ceil();
     let needed = by_distance.max(at_least);
-    (needed.is_finite() && needed < SAMPLES_MAX as f64).then_some(needed as u64)
+    if needed.is_finite() && needed < SAMPLES_MAX as f64 { Some(needed as u64) } else { None }
 }
 
 /// The smallest number of samples for which `decided` accepts Wilson's interval of the same ratio.

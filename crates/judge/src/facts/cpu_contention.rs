@@ -28,7 +28,7 @@ impl Facts<'_> {
 
 pub(super) fn shared_cores(run: &SavedRun) -> Option<u32> {
     let info = &run.info;
-    (info.backend_kind().owns_nodes() && info.machine.cores > 0).then_some(info.machine.cores)
+    if info.backend_kind().owns_nodes() && info.machine.cores > 0 { Some(info.machine.cores) } else { None }
 }
 
 /// The average number of cores that processes other than the servers and the harness used.

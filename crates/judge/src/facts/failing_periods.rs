@@ -95,7 +95,7 @@ fn is_failure_of_a_client(facts: &Facts, op: &Request) -> bool {
 fn without_strays(bursts: &[Burst]) -> Option<FailingPeriod> {
     let start_ms = first_after_strays(bursts.iter())?.start_ms;
     let end_ms = first_after_strays(bursts.iter().rev())?.end_ms;
-    (start_ms <= end_ms).then_some(FailingPeriod { start_ms, end_ms })
+    if start_ms <= end_ms { Some(FailingPeriod { start_ms, end_ms }) } else { None }
 }
 
 fn first_after_strays<'b>(mut bursts: impl Iterator<Item = &'b Burst>) -> Option<&'b Burst> {

@@ -59,11 +59,9 @@ impl Facts<'_> {
                     && it.start_ms < outage.end_ms
                     && outage.start_ms < it.end_ms
             });
-            outages.extend((!is_of_its_node).then_some((
-                outage.start_ms,
-                outage.end_ms,
-                Some(&outage.route),
-            )));
+            if !is_of_its_node {
+                outages.push((outage.start_ms, outage.end_ms, Some(&outage.route)));
+            }
         }
         self.merged(outages, |periods| IncidentKind::Outage {
             is_leaderless: periods.iter().any(|it| it.2.is_none() && it.1 - it.0 >= SCRAPE_MS / 2.0),
@@ -92,7 +90,8 @@ impl Facts<'_> {
         while let Some(&(start_ms, mut end_ms, _)) = rest.first() {
             let mut count = 0;
             while let Some(next) = rest.get(count).filter(|next| next.0 < end_ms + SCRAPE_MS) {
-                (end_ms, count) = (end_ms.max(next.1), count + 1);
+                end_ms = end_ms.max(next.1);
+                count += 1;
             }
             if end_ms - start_ms >= SCRAPE_MS {
                 // The last request of a load is sent a little before the end.

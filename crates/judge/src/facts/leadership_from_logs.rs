@@ -82,7 +82,9 @@ fn is_plausible(facts: &Facts, node: &NodeId, mark: Mark, t_ms: f64) -> bool {
 fn keep_ordered<'m>(lines: impl Iterator<Item = &'m mut Vec<f64>>, first: fn(f64, f64) -> f64) {
     let mut bound_ms = None;
     for moments_ms in lines {
-        if let Some(bound_ms) = bound_ms.filter(|_| moments_ms.len() > 1) {
+        if moments_ms.len() > 1
+            && let Some(bound_ms) = bound_ms
+        {
             moments_ms.retain(|t_ms| first(bound_ms, *t_ms) == bound_ms);
         }
         bound_ms = moments_ms.iter().copied().reduce(first).or(bound_ms);

@@ -43,12 +43,16 @@ impl Facts<'_> {
                     .map_or(message, |(_, error)| error.trim_end_matches('}'));
                 let is_in_time =
                     self.logged_at_ms(node, line)?.iter().any(|t_ms| (since_ms..until_ms).contains(t_ms));
-                (is_in_time && !OF_SLOWNESS.iter().any(|words| message.contains(words))).then_some(message)
+                if is_in_time && !OF_SLOWNESS.iter().any(|words| message.contains(words)) {
+                    Some(message)
+                } else {
+                    None
+                }
             });
             errors.for_each(|message| *counts.entry(message).or_default() += 1);
         }
         let (message, times) = counts.into_iter().max_by_key(|(_, times)| *times)?;
-        (times >= TIMES_MIN).then_some(RepeatedError { message, times })
+        if times >= TIMES_MIN { Some(RepeatedError { message, times }) } else { None }
     }
 
     /// When the line can have been written, on the run's clock. One without a timestamp continues the line

@@ -40,7 +40,9 @@ impl<'a> Facts<'a> {
             |it: &&FaultFact| it.applied_ms().is_some_and(|ms| (reported.t_ms..=t_ms).contains(&ms));
         for change in self.faults.iter().filter(|it| it.kind.is_of_members()).filter(is_newer) {
             voters.retain(|node| !change.nodes.contains(node));
-            voters.extend(change.nodes.iter().filter(|_| change.kind == FaultKind::Join));
+            if change.kind == FaultKind::Join {
+                voters.extend(change.nodes.iter());
+            }
         }
         Some(voters)
     }
@@ -51,14 +53,17 @@ impl<'a> Facts<'a> {
         let is_up = |node: &&NodeId| !self.faults.iter().any(|fault| fault.has_down(node, t_ms, t_ms));
         let left = voters.iter().copied().filter(is_up).count();
         let all = voters.len();
-        (left * 2 <= all).then_some((left, all))
+        if left * 2 <= all { Some((left, all)) } else { None }
     }
 
     /// In words, if this fault took the quorum although the cluster as it began would have kept it, or for
     /// good. The count of voters is not enough: writes must have been tried, and none acknowledged, until a
     /// heal began.
     pub(crate) fn lost_quorum(&self, fault: &FaultFact) -> Option<String> {
-        let applied_ms = fault.applied_ms().filter(|_| !fault.down().is_empty())?;
+        if fault.down().is_empty() {
+            return None;
+        }
+        let applied_ms = fault.applied_ms()?;
         let (left, all) = self.without_quorum_at(applied_ms)?;
         let voters = self.voters_at(applied_ms)?;
         let dead: Vec<_> = voters.iter().copied().filter(|node| self.is_dead(node, applied_ms)).collect();
@@ -75,13 +80,15 @@ impl<'a> Facts<'a> {
         let writes = || self.history().writes().within(applied_ms + ENDED_MS, until_ms);
         let have_stopped =
             || writes().next().is_some() && !writes().any(|op| op.is_ok() && op.done_ms() < until_ms);
-        (had_it && are_few_away && have_stopped()).then(|| {
-            let reason = are_dead(&dead).map(|dead| format!(" ({dead})")).unwrap_or_default();
-            format!(
-                "{} {} cost the quorum: {left} of {all} voters were left{reason}",
-                fault.kind, fault.target
-            )
-        })
+        if !had_it || !are_few_away || !have_stopped() {
+            return None;
+        }
+
+        let reason = are_dead(&dead).map(|dead| format!(" ({dead})")).unwrap_or_default();
+        Some(format!(
+            "{} {} cost the quorum: {left} of {all} voters were left{reason}",
+            fault.kind, fault.target
+        ))
     }
 
     /// The voters at the end, if the scenario has changed them.

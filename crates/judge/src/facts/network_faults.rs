@@ -76,7 +76,10 @@ impl NetworkFact {
 
     pub(super) fn row(&self) -> Option<NetworkRow> {
         let digits = |ms: f64| (ms * 1e3).round() / 1e3;
-        (!self.held_ms.is_empty()).then(|| NetworkRow {
+        if self.held_ms.is_empty() {
+            return None;
+        }
+        Some(NetworkRow {
             asked: self.asked.words(),
             way: self.way.clone(),
             effect_ms: digits(self.effect_ms),
@@ -112,10 +115,13 @@ mod tests {
             when,
             from: node("n1"),
             to: node("n2"),
-            asked: Impairment { cut: (arrived == 0).then_some(Cut::BlackHole), ..Impairment::default() },
+            asked: Impairment {
+                cut: if arrived == 0 { Some(Cut::BlackHole) } else { None },
+                ..Impairment::default()
+            },
             sent: 20,
             arrived,
-            delay_ms: (arrived > 0).then_some(DelayMs { min: 0.1, median: 0.2, max: 0.3 }),
+            delay_ms: if arrived > 0 { Some(DelayMs { min: 0.1, median: 0.2, max: 0.3 }) } else { None },
         };
         let run = isolated_run()
             .links_set(14_000.0, "f1", false)

@@ -138,7 +138,7 @@ fn windows(ops: &Requests) -> impl Iterator<Item = (u64, u64)> {
             first_waiting = waiting.find(is_waiting);
         }
         let start_us = first_waiting?.due_us.max(from_us);
-        (start_us < s1.first_done_us).then_some((start_us, s1.first_done_us))
+        if start_us < s1.first_done_us { Some((start_us, s1.first_done_us)) } else { None }
     })
 }
 

@@ -116,12 +116,9 @@ impl Facts<'_> {
                     let others = other - std::mem::take(&mut idle_s) + steal;
                     let capacity = f64::from(cores) * window_ms / 1e3;
                     let load = servers + harness + siblings;
-                    windows.extend(is_wanted(t_ms - window_ms, t_ms).then_some(CpuUse {
-                        capacity,
-                        load,
-                        siblings,
-                        others,
-                    }));
+                    if is_wanted(t_ms - window_ms, t_ms) {
+                        windows.push(CpuUse { capacity, load, siblings, others });
+                    }
                 }
                 _ => {}
             }
@@ -131,7 +128,10 @@ impl Facts<'_> {
 
     fn is_load_too_high(&self) -> bool {
         let has_ramp = self.loads.iter().any(|load| load.load.rate.ramp_length().is_some());
-        let Some(steady) = self.phase(Phase::Steady).filter(|_| !has_ramp) else { return false };
+        if has_ramp {
+            return false;
+        }
+        let Some(steady) = self.phase(Phase::Steady) else { return false };
         let windows = self.cpu_use(|_, to_ms| steady.start_ms < to_ms && to_ms <= steady.end_ms);
         2 * windows.iter().filter(|window| window.is_filled_by_load()).count() > windows.len()
     }
@@ -145,18 +145,25 @@ impl Facts<'_> {
                     && (is_load_too_high || window.others + window.siblings > CAUSE_SHARE * window.capacity)
         };
         let starved: Vec<_> = windows.iter().filter(is_starved).collect();
-        (starved.len() >= WINDOWS_MIN && starved.len() as f64 >= share * windows.len() as f64)
-            .then(|| self.describe(CpuUse::sum(starved)))
+        if starved.len() >= WINDOWS_MIN && starved.len() as f64 >= share * windows.len() as f64 {
+            Some(self.describe(CpuUse::sum(starved)))
+        } else {
+            None
+        }
     }
 
     fn describe(&self, used: CpuUse) -> Overload {
         let cores = self.run.info.machine.cores;
         let seconds = used.capacity / f64::from(cores);
         let cause = |cpu_s: f64, what: String| {
-            (cpu_s > CAUSE_SHARE * used.capacity).then(|| OverloadCause {
-                percent: cpu_s * 100.0 / used.capacity,
-                description: format!("{what} {cpu_s:.0} s of CPU in {seconds:.0} s on {cores} cores"),
-            })
+            if cpu_s > CAUSE_SHARE * used.capacity {
+                Some(OverloadCause {
+                    percent: cpu_s * 100.0 / used.capacity,
+                    description: format!("{what} {cpu_s:.0} s of CPU in {seconds:.0} s on {cores} cores"),
+                })
+            } else {
+                None
+            }
         };
         let load = format!("the load of {} used the machine: the servers and Vaultquake took", self.rates());
         Overload {

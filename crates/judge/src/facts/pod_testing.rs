@@ -28,7 +28,7 @@ pub fn with_pods(during_the_fault: &[Start]) -> SavedRun {
             let event = Event::Client { client: "app".into(), seen: ClientSeen::Pod { pod, step } };
             run.journal.push(Entry { t_ms: second * 1e3, event });
         };
-        add(0.0, PodStep::Requested { fault: (pod > 0).then(|| "f1".into()) });
+        add(0.0, PodStep::Requested { fault: if pod > 0 { Some("f1".into()) } else { None } });
         if let Start::Served(second, _) | Start::Unserved(second) | Start::Evicted(second) = start {
             add(second + 1.0, PodStep::Started { started_ms: second * 1e3 });
         }

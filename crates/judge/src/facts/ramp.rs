@@ -36,13 +36,14 @@ pub fn harness_delay<I: Iterator<Item = (u64, u64)>>(
         || Latencies::of(ops().map(|(us, lag_us)| us.saturating_sub(lag_us))).quantile_us(percent / 100.0);
     let allowed_us = (bound_us * 0.2).max(1_000.0);
     let is_ours = lag_us as f64 > allowed_us && served_us() as f64 <= bound_us;
-    is_ours.then(|| {
-        format!(
-            "{HARNESS_LATE}: {percent}th percentile {:.1} ms, {:.1} ms allowed",
-            lag_us as f64 / 1e3,
-            allowed_us / 1e3
-        )
-    })
+    if !is_ours {
+        return None;
+    }
+    Some(format!(
+        "{HARNESS_LATE}: {percent}th percentile {:.1} ms, {:.1} ms allowed",
+        lag_us as f64 / 1e3,
+        allowed_us / 1e3
+    ))
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -112,27 +113,31 @@ fn stage(facts: &Facts, index: usize, rate: f64, start_ms: f64, end_ms: f64) -> 
     let fast = bound.is_none_or(|bound| bound.holds(p99_us as f64));
     let complete = achieved >= MIN_ACHIEVED_SHARE * rate;
     let holds = fast && complete && error_percent <= STAGE_ERROR_PERCENT_MAX;
-    let doubt = bound.filter(|_| !holds).and_then(|bound| {
-        let Contamination { bad_ms, covered_ms } =
-            Contamination::of(control, start_ms, end_ms, bound.value / 1e3);
-        let was_slow = bad_ms > covered_ms * CONTAMINATED_SHARE_MAX;
-        if harness_delay(99.0, || ops().map(|op| (op.latency_us(), op.lag_us())), bound.value, holds)
-            .is_some()
-        {
-            Some(HARNESS_LATE)
-        } else if (was_slow || shared_cores(run).is_some())
-            && others_cores(run, start_ms, end_ms) > OTHERS_CORES_MAX
-        {
-            // The control probe has priority, so it does not notice every process that delays the servers.
-            Some(BUSY_WITH_OTHERS)
-        } else if complete && was_slow && stolen_share(run, start_ms, end_ms) > STOLEN_SHARE_MAX {
-            Some(STOLEN)
-        } else if complete && error_percent <= STAGE_ERROR_PERCENT_MAX && may_hold(&latencies, bound) {
-            Some(TOO_FEW)
-        } else {
-            None
-        }
-    });
+    let doubt = if holds {
+        None
+    } else {
+        bound.and_then(|bound| {
+            let Contamination { bad_ms, covered_ms } =
+                Contamination::of(control, start_ms, end_ms, bound.value / 1e3);
+            let was_slow = bad_ms > covered_ms * CONTAMINATED_SHARE_MAX;
+            if harness_delay(99.0, || ops().map(|op| (op.latency_us(), op.lag_us())), bound.value, holds)
+                .is_some()
+            {
+                Some(HARNESS_LATE)
+            } else if (was_slow || shared_cores(run).is_some())
+                && others_cores(run, start_ms, end_ms) > OTHERS_CORES_MAX
+            {
+                // The control probe has priority, so it does not notice every process that delays the servers.
+                Some(BUSY_WITH_OTHERS)
+            } else if complete && was_slow && stolen_share(run, start_ms, end_ms) > STOLEN_SHARE_MAX {
+                Some(STOLEN)
+            } else if complete && error_percent <= STAGE_ERROR_PERCENT_MAX && may_hold(&latencies, bound) {
+                Some(TOO_FEW)
+            } else {
+                None
+            }
+        })
+    };
     Some(StageFact {
         load: index,
         rate,

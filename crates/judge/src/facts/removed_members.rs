@@ -22,7 +22,7 @@ impl Facts<'_> {
     pub(crate) fn describe_removed_members(&self) -> Option<String> {
         let removed = self.removed_members().into_iter().filter(|(node, t_ms)| !self.is_dead(node, *t_ms));
         let removed: Vec<String> = removed.map(|(node, t_ms)| self.describe_removal(node, t_ms)).collect();
-        (!removed.is_empty()).then(|| removed.join("; "))
+        if removed.is_empty() { None } else { Some(removed.join("; ")) }
     }
 
     /// Describes a node that could not be healed, because the cluster itself had removed it during the fault.
@@ -36,7 +36,7 @@ impl Facts<'_> {
                     && fault.nodes.contains(node)
             })
         })?;
-        (!self.run.info.scenario.changes_members()).then(|| self.describe_removal(node, t_ms))
+        if self.run.info.scenario.changes_members() { None } else { Some(self.describe_removal(node, t_ms)) }
     }
 
     pub(super) fn describe_removal(&self, node: &NodeId, t_ms: f64) -> String {

@@ -18,7 +18,10 @@ impl Facts<'_> {
             op.done_ms() - op.sent_ms() >= RETRY_AFTER_MS
                 || self.faults.iter().any(|fault| fault.is_felt_in(op.sent_ms() - ELECTION_MS, op.done_ms()))
         };
-        let what = self.retrying_program(id).filter(|_| was_sent && has_reason())?;
+        if !was_sent || !has_reason() {
+            return None;
+        }
+        let what = self.retrying_program(id)?;
         Some(format!("the {what} `{id}`"))
     }
 
@@ -31,7 +34,13 @@ impl Facts<'_> {
         match path.balancers.iter().find(|balancer| balancer.id == id).map(|balancer| &balancer.kind) {
             Some(BalancerKind::Haproxy(_)) => None,
             Some(_) => Some("balancer"),
-            None => (!ClientPath::KUBERNETES_SERVICES.contains(&id)).then_some("service"),
+            None => {
+                if ClientPath::KUBERNETES_SERVICES.contains(&id) {
+                    None
+                } else {
+                    Some("service")
+                }
+            }
         }
     }
 

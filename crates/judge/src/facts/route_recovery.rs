@@ -77,7 +77,8 @@ impl Aftermath<'_> {
         let last_failure_ms =
             |from_ms| failures(from_ms, f64::INFINITY).map(|op| op.sent_ms()).reduce(f64::max);
         // If the route never worked again, the rest of the run need not be searched after each fault.
-        let very_last_ms = last_ms(|op| !op.is_served).filter(|_| first.is_none()).and_then(last_failure_ms);
+        let very_last_ms =
+            if first.is_none() { last_ms(|op| !op.is_served).and_then(last_failure_ms) } else { None };
         let last_failure_ms = very_last_ms.or_else(|| last_failure_ms(self.applied_ms));
         let avoids_dead_nodes = matches!(part.route, Route::Leader | Route::Healthy);
         let fails_late = |back_ms: f64| {

@@ -81,7 +81,8 @@ impl<'f> Cuts<'f> {
 
     /// Whether a request was over before its node was ever cut off.
     fn is_apart(&self, shape: &Shape, done_ms: f64) -> bool {
-        let from_ms = shape.node.as_ref().filter(|_| !shape.is_remote).map(|node| self.first_ms.get(node));
+        let from_ms =
+            if shape.is_remote { None } else { shape.node.as_ref().map(|node| self.first_ms.get(node)) };
         from_ms.is_some_and(|from_ms| from_ms.is_none_or(|from_ms| done_ms < *from_ms))
     }
 }

@@ -143,7 +143,7 @@ impl Facts<'_> {
         let scenario = &self.run.info.scenario;
         let promised = scenario.blueprint.objective(ObjectiveId::Staleness).map(|objective| objective.target);
         let is_expected = scenario.expects(vaultquake_model::InvariantId::Session.name());
-        promised.or_else(|| "<= 0 ms".parse().ok().filter(|_| is_expected))
+        promised.or_else(|| if is_expected { "<= 0 ms".parse().ok() } else { None })
     }
 }
 

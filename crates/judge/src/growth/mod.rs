@@ -61,7 +61,9 @@ pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
             let stretches = longest(samples.stretches(gauge, node), last);
             let mut judged = Vec::new();
             for (stretch, found) in stretches.iter().filter_map(|it| Some((it, judge.judge(it)?))) {
-                active_judged.extend((stretch.first().usage.role == Role::Active).then_some(gauge));
+                if stretch.first().usage.role == Role::Active {
+                    active_judged.insert(gauge);
+                }
                 let slope = unseen.entry(gauge).or_default();
                 *slope = slope.max(found.shape.slope_max);
                 judged.push(found);
@@ -138,9 +140,16 @@ fn sensitivity(series: &[GrowthSeries], unseen: &BTreeMap<Gauge, f64>) -> String
             exempt.push(gauge.words());
         }
     }
-    let rates = (!rates.is_empty()).then(|| format!("ruled out is growth above: {}", rates.join(", ")));
-    let exempt = (!exempt.is_empty())
-        .then(|| format!("a leak would not show in what grows with the load: {}", exempt.join(", ")));
+    let rates = if rates.is_empty() {
+        None
+    } else {
+        Some(format!("ruled out is growth above: {}", rates.join(", ")))
+    };
+    let exempt = if exempt.is_empty() {
+        None
+    } else {
+        Some(format!("a leak would not show in what grows with the load: {}", exempt.join(", ")))
+    };
     rates.into_iter().chain(exempt).collect::<Vec<_>>().join("; ")
 }
 

@@ -55,7 +55,9 @@ impl<'r> Samples<'r> {
                 Event::Phase { phase } if *phase != Phase::Setup => load_from_ms = load_from_ms.min(*t_ms),
                 Event::FaultRequested { fault, kind, nodes, .. } => {
                     requested.insert(fault, *t_ms);
-                    if let Some(side) = kind.installs().filter(|_| info.upgraded_to.is_some()) {
+                    if info.upgraded_to.is_some()
+                        && let Some(side) = kind.installs()
+                    {
                         let is_new = side == UpgradeSide::To;
                         for node in nodes {
                             upgraded.entry(node).or_default().push((*t_ms, is_new));
@@ -74,7 +76,7 @@ impl<'r> Samples<'r> {
             sample.is_upgraded =
                 installs.rfind(|(t_ms, _)| *t_ms <= sample.usage.started_ms).is_some_and(|it| it.1);
         }
-        let collect_ms = load_until_ms.is_finite().then_some(load_until_ms);
+        let collect_ms = if load_until_ms.is_finite() { Some(load_until_ms) } else { None };
         let load_until_ms = load_until_ms.min(all.last().map_or(0.0, |sample| sample.t_ms));
         faults.sort_by(|one, other| one.start.total_cmp(&other.start));
         let mut faults = faults.into_iter().peekable();

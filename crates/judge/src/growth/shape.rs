@@ -74,7 +74,9 @@ pub fn classify(points: &[Point], material: f64, span_min_ms: f64) -> Shape {
 fn fit(window: &[Point], material: f64) -> Shape {
     let bins = floors(window);
     let (early, late) = bins.split_at(BINS / 2);
-    let [whole, early, late] = [&bins[..], early, late].map(Line::through);
+    let whole = Line::through(&bins[..]);
+    let early = Line::through(early);
+    let late = Line::through(late);
     let from_ms = window[0].0;
     let middle_ms = window[window.len() / 2].0;
     let until_ms = window[window.len() - 1].0;

@@ -71,7 +71,8 @@ fn a_level_server_passes_and_a_run_without_samples_has_no_row() {
 fn growing_memory_decides_only_a_long_run_and_once_it_has_lasted() {
     let growing = |minutes, is_stretched: bool| {
         let mut run = run(reads(), minutes, |t_s, usage| add(usage, "n2", Gauge::Memory, t_s * 1e6));
-        run.info.scenario.deployment.stretched_to = is_stretched.then_some(run.info.scenario.steady);
+        run.info.scenario.deployment.stretched_to =
+            if is_stretched { Some(run.info.scenario.steady) } else { None };
         let row = row(&run);
         (row.verdict, row.gating)
     };
@@ -173,7 +174,9 @@ fn leases_leak_if_they_outlive_their_ttl_or_reach_the_limit_first() {
             let leases = 5.0 * t_s.min(expire_after_s);
             add(usage, "n1", Gauge::Leases, leases);
             add(usage, "n1", Gauge::Memory, leases * 10e3);
-            usage.new_leases.extend((usage.role == Role::Active).then_some(NewLeases { ttl_s, count: 25 }));
+            if usage.role == Role::Active {
+                usage.new_leases.push(NewLeases { ttl_s, count: 25 });
+            }
         });
         let row = row(&run);
         assert_ne!(series(&row, Gauge::Memory).trend, Trend::Leak);

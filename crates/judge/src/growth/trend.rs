@@ -161,7 +161,7 @@ impl Judge<'_> {
                         span(full_ms)
                     )
                 };
-                (shape.slope <= cache + lease_slope * LEASE_BYTES).then_some(reason)
+                if shape.slope <= cache + lease_slope * LEASE_BYTES { Some(reason) } else { None }
             }
             Gauge::Store if lease_slope > 0.0 || from_load::adds_data(info, after_ms) => {
                 Some("because the load adds data".to_owned())
@@ -193,7 +193,11 @@ impl Judge<'_> {
 
     fn date(&self, t_ms: f64, left_ms: f64) -> Option<Timestamp> {
         let after = SignedDuration::from_secs(((t_ms + left_ms) / 1e3) as i64);
-        self.info.started_at.checked_add(after).ok().filter(|_| (0.0..=DATED_MAX_MS).contains(&left_ms))
+        if (0.0..=DATED_MAX_MS).contains(&left_ms) {
+            self.info.started_at.checked_add(after).ok()
+        } else {
+            None
+        }
     }
 }
 

@@ -75,7 +75,10 @@ impl Pile<'_> {
                     keys.hot.push((key, Plan::build(chunk, |take| self.each_of(key, take))));
                     room = 0;
                 }
-                Some(group) if count <= room => (*group, room) = (*group.start()..=key, room - count),
+                Some(group) if count <= room => {
+                    *group = *group.start()..=key;
+                    room -= count;
+                }
                 _ => {
                     keys.groups.push(key..=key);
                     room = chunk - count;
@@ -156,7 +159,8 @@ fn by_kind(ops: &[KeyOp]) -> [Vec<&KeyOp>; 2] {
     let mut others: Vec<_> = ops.iter().collect();
     let mut count = 0;
     for (place, op) in ops.iter().enumerate() {
-        (writes[count], others[place - count]) = (op, op);
+        writes[count] = op;
+        others[place - count] = op;
         count += usize::from(op.op.stores_a_version());
     }
     writes.truncate(count);

@@ -107,7 +107,7 @@ impl KeyOp {
     }
 
     fn number(&self, which: usize) -> Option<u64> {
-        (self.flags & 1 << which != 0).then_some(self.numbers[which])
+        if self.flags & 1 << which != 0 { Some(self.numbers[which]) } else { None }
     }
 
     /// The digest of the value that was sent or found.
@@ -129,7 +129,7 @@ impl KeyOp {
     }
 
     pub(crate) fn client(&self) -> Option<u16> {
-        (self.flags & OF_CLIENT != 0).then_some(self.client)
+        if self.flags & OF_CLIENT != 0 { Some(self.client) } else { None }
     }
 
     /// Whether its node certainly led from before it was sent until after its response.
@@ -171,11 +171,11 @@ impl KeyOp {
 
     /// The value that a write sent, whatever became of it.
     pub(crate) fn sent_value(&self) -> Option<u64> {
-        self.value().filter(|_| self.op.stores_a_version())
+        if self.op.stores_a_version() { self.value() } else { None }
     }
 
     pub(crate) fn found_value(&self) -> Option<u64> {
-        self.value().filter(|_| self.is_ok() && self.op.reads_a_secret())
+        if self.is_ok() && self.op.reads_a_secret() { self.value() } else { None }
     }
 
     pub(crate) fn sent_ms(&self) -> f64 {

@@ -122,7 +122,8 @@ impl Plan {
             draft.last_sent_us = last_sent_us;
             let sent = draft.foreign.iter().map(|value| &shared[value]).filter(|it| it.write.is_some());
             let early = early.iter().filter(|(_, sent_us)| *sent_us >= draft.lowest.sent_us).map(|it| it.0);
-            let oldest_us = sent.map(|it| it.shown_us).chain(early).min().filter(|_| draft.has_values);
+            let oldest_us =
+                if draft.has_values { sent.map(|it| it.shown_us).chain(early).min() } else { None };
             draft.lowest.age = draft.lowest.age.min(oldest_us.unwrap_or(u64::MAX));
         }
         let mut chunks = Vec::<PlannedChunk>::new();

@@ -183,7 +183,8 @@ impl<const N: usize> Packed<N> {
                 kept += 1;
             }
         }
-        (self.rows, self.bytes) = (kept, self.bytes[..start(kept) + WINDOW].to_vec());
+        self.rows = kept;
+        self.bytes = self.bytes[..start(kept) + WINDOW].to_vec();
     }
 
     #[inline(always)]

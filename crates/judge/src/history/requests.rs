@@ -253,7 +253,7 @@ fn open(summary: &Summary, us: &Range<u64>, scratch: &Scratch) -> Option<(Block,
     let block = (summary.first_us < us.end && us.start <= summary.last_us)
         .then(|| Block::read(&summary.place, scratch))?;
     let rows = rows_within(&block, us);
-    (!rows.is_empty()).then_some((block, rows))
+    if rows.is_empty() { None } else { Some((block, rows)) }
 }
 
 /// Merges the blocks. Each is read when its first request may be the next one.
@@ -284,7 +284,10 @@ impl Sorted<'_> {
         while let Some(blocks) = self.closed.iter_mut().min_by_key(|blocks| from_us(blocks)) {
             self.closed_from_us = from_us(blocks);
             let is_needed = self.heads.peek().is_none_or(|head| head.0.0 >= self.closed_from_us);
-            let Some((summary, later)) = blocks.split_first().filter(|_| is_needed) else { return };
+            if !is_needed {
+                return;
+            }
+            let Some((summary, later)) = blocks.split_first() else { return };
             *blocks = later;
             if self.skips_served_blocks && summary.counts.unserved == 0 {
                 continue;

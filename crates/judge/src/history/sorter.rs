@@ -113,9 +113,10 @@ impl<'c> Batch<'c> {
         let mut expected = it.expected;
         if has_ciphertext(it.op) {
             let number = it.subject.and_then(|subject| str::from_utf8(subject).ok()?.parse::<u32>().ok());
-            (key, expected) = (number.map(|number| number / CIPHERTEXTS_IN_GROUP), number.map(u64::from));
+            key = number.map(|number| number / CIPHERTEXTS_IN_GROUP);
+            expected = number.map(u64::from);
         }
-        let request = it.request.filter(|_| context.is_audited);
+        let request = if context.is_audited { it.request } else { None };
         self.parsed.push(Parsed {
             op: KeyOp::new(it, expected, line, shape, Terms::cover(led, it.sent_us, it.done_us)),
             due_us: it.due_us,
@@ -242,8 +243,10 @@ impl Sorter {
     }
 
     pub fn left_out(&self) -> Option<String> {
-        (self.left_out > 0)
-            .then(|| format!("the history is too long: its last {} requests were not read", self.left_out))
+        if self.left_out == 0 {
+            return None;
+        }
+        Some(format!("the history is too long: its last {} requests were not read", self.left_out))
     }
 
     pub fn finish(mut self, shapes: Shapes, file: Option<HistoryFile>) -> History {

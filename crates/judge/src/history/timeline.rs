@@ -156,7 +156,8 @@ impl Timeline {
 
     pub fn finish(&mut self, shapes: Vec<usize>, scratch: &mut Scratch) {
         self.pack(scratch);
-        (self.unpacked, self.shapes) = (Vec::new(), shapes);
+        self.unpacked = Vec::new();
+        self.shapes = shapes;
         let mut first_us = u64::MAX;
         for block in self.blocks.iter_mut().rev() {
             first_us = first_us.min(block.first_us);

@@ -30,14 +30,12 @@ pub fn check(facts: &Facts) -> Checked {
         }
         let through = ended.node.as_ref().map(|node| format!(" through {node}")).unwrap_or_default();
         let seconds = ended.sent_ms / 1e3;
-        let (code, summary) = match action.status.zip(ended.status).filter(|_| !is_incomplete(ended)) {
-            Some((expected, status)) => {
+        let (code, summary) = match action.status.zip(ended.status) {
+            Some((expected, status)) if !is_incomplete(ended) => {
                 let wrong = format!("{what} got {status} instead of {expected}{through} at {seconds:.1} s");
                 (Code::ActionWrongStatus, sentences([wrong, ended.said.join("; ")]))
             }
-            None => {
-                (Code::ActionFailed, format!("{what} failed{through} at {seconds:.1} s: {}", ended.words()))
-            }
+            _ => (Code::ActionFailed, format!("{what} failed{through} at {seconds:.1} s: {}", ended.words())),
         };
         let mut found = violation(code, summary, vec![line(entry)]);
         found.details.subject = Some(what);
@@ -107,7 +105,7 @@ fn doubt(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> Op
         ended.status.is_some_and(|status| (200..500).contains(&status) && ![307, 412].contains(&status));
     let from_ms = ended.sent_ms - FELT_FOR_MS;
     let fault = facts.faults.iter().find(|fault| fault.is_felt_in(from_ms, end_ms));
-    if let Some(fault) = fault.filter(|_| !is_clear) {
+    if !is_clear && let Some(fault) = fault {
         return Some(format!("the fault {} was active, or had just ended", fault.id));
     }
     let is_redirect = ended.status == Some(307);

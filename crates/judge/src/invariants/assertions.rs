@@ -157,7 +157,8 @@ mod tests {
     fn a_violation_names_the_node_the_time_and_what_came() {
         let gone = |response: &mut NodeAnswered| {
             if response.node == node("n2") {
-                (response.status, response.said) = (Some(404), vec!["no handler".into()]);
+                response.status = Some(404);
+                response.said = vec!["no handler".into()];
             }
         };
         let (verdict, found) = judged(&run(gone));
@@ -170,7 +171,8 @@ mod tests {
     fn a_run_that_was_stopped_while_a_node_was_asked_proves_nothing() {
         let early = |response: &mut NodeAnswered| {
             if response.node == node("n2") && !response.at_end {
-                (response.status, response.asked_for_ms) = (Some(404), 3.0);
+                response.status = Some(404);
+                response.asked_for_ms = 3.0;
             }
         };
         let (verdict, found) = judged(&run(early));
@@ -194,7 +196,8 @@ mod tests {
     fn a_node_without_an_answer_proves_nothing() {
         let silent = |response: &mut NodeAnswered| {
             if response.node == node("n1") {
-                (response.status, response.unanswered) = (None, Some("connection refused".into()));
+                response.status = None;
+                response.unanswered = Some("connection refused".into());
             }
         };
         let (verdict, found) = judged(&run(silent));

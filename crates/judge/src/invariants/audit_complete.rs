@@ -141,8 +141,11 @@ fn repeated(facts: &Facts) -> Vec<Violation> {
         let other = op.op.name();
         let summary = format!("the answers to a {one} and to a {other} have the same request id");
         // Two ids can have the same hash.
-        (earlier.request == op.request)
-            .then(|| violation(Code::RequestIdReused, summary, vec![line(&earlier), line(&op)]))
+        if earlier.request == op.request {
+            Some(violation(Code::RequestIdReused, summary, vec![line(&earlier), line(&op)]))
+        } else {
+            None
+        }
     })
 }
 

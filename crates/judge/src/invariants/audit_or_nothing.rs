@@ -77,7 +77,8 @@ mod tests {
             let op = run.history.iter_mut();
             let mut later = op.filter(|op| op.node == Some(node("n1")) && op.sent_ms() >= sent_ms);
             let op = later.next().unwrap();
-            (op.outcome, op.done_us) = (Outcome::Ok, (done_ms * 1e3) as u64);
+            op.outcome = Outcome::Ok;
+            op.done_us = (done_ms * 1e3) as u64;
             verdict(check, &run)
         };
         let (failed, found) = answered(15_000.0, 15_100.0);

@@ -13,8 +13,11 @@ use vaultquake_model::{ErrorKind, Outcome, Violation, ViolationCode as Code, Wor
 
 pub fn has_data(facts: &Facts) -> bool {
     // The first one almost always has a version.
-    let attempts =
-        facts.has_operation(|kind| kind == Workload::Kv2Cas).then(|| facts.history().writes().iter());
+    let attempts = if facts.has_operation(|kind| kind == Workload::Kv2Cas) {
+        Some(facts.history().writes().iter())
+    } else {
+        None
+    };
     let mut attempts = attempts
         .into_iter()
         .flatten()

@@ -88,7 +88,7 @@ fn check_programs(facts: &Facts) -> Checked {
 fn failures_at_the_end(facts: &Facts, load: &LoadOps, from_ms: f64) -> Option<u64> {
     let calls = facts.of_load(load).within(from_ms, f64::INFINITY);
     let failed = calls.fold(0, |failed, op| if op.is_served { 0 } else { failed + 1 });
-    (failed >= INVOCATIONS_MIN).then_some(failed)
+    if failed >= INVOCATIONS_MIN { Some(failed) } else { None }
 }
 
 /// The moment from which everything was healed and every voter was back, for the rest of the load.

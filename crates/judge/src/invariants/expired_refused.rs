@@ -138,7 +138,9 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
         {
             let (count, evidence) = refused.entry(node).or_default();
             *count += 1;
-            evidence.extend((*count <= EVIDENCE_MAX).then(|| line_at(facts, op.at)));
+            if *count <= EVIDENCE_MAX {
+                evidence.push(line_at(facts, op.at));
+            }
         }
     }
     let describe = |(node, (count, evidence))| {
@@ -252,7 +254,8 @@ mod tests {
         let mut served = run(expired);
         let refused = |op: &&mut Operation| op.error == Some(ErrorKind::Tls) && op.sent_us > 15_000_000;
         let op = served.history.iter_mut().find(refused).unwrap();
-        (op.outcome, op.error) = (Outcome::Ok, None);
+        op.outcome = Outcome::Ok;
+        op.error = None;
         let (failed, found) = verdict(check, &served);
         assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
         let summary = &found.violations[0].summary;

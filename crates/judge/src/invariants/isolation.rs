@@ -46,7 +46,9 @@ pub fn check(facts: &Facts) -> Checked {
     let mut checked = 0;
     let mut may_be_broken = false;
     for (_, op, probe) in probes(facts) {
-        granted.extend((probe.is_own() && op.is_ok()).then_some((probe.owner, probe.verb)));
+        if probe.is_own() && op.is_ok() {
+            granted.insert((probe.owner, probe.verb));
+        }
         may_be_broken |= broken(&op, probe, true).is_some();
         if is_answered(&op) {
             checked += 1;
@@ -142,7 +144,7 @@ struct Share<'f> {
 
 impl Share<'_> {
     fn add(&mut self, op: &Operation, probe: Probe) {
-        let node = op.node.as_ref().filter(|_| self.sent_us.contains(&(op.sent_us as f64)));
+        let node = if self.sent_us.contains(&(op.sent_us as f64)) { op.node.as_ref() } else { None };
         self.answered.extend(node.and_then(|node| Some((*self.nodes.get(node)?, probe))));
     }
 
@@ -214,8 +216,10 @@ mod tests {
             .build();
         run.info.scenario.blueprint.tenants = 2;
         let mut template = steady_run().build().history.remove(0);
-        (template.op, template.route, template.key, template.version) =
-            (Workload::IsolationProbe, Route::Any, None, None);
+        template.op = Workload::IsolationProbe;
+        template.route = Route::Any;
+        template.key = None;
+        template.version = None;
         run.history.clear();
         for from_ms in [2e3, 11e3, 21e3] {
             for (step, probe) in (0..).zip(Probe::all(2)) {
@@ -224,7 +228,8 @@ mod tests {
                     let t_ms = from_ms + f64::from(step);
                     op.id = run.history.len() as u64;
                     op.node = Some(node(name));
-                    (op.due_us, op.sent_us) = ((t_ms * 1e3) as u64, (t_ms * 1e3) as u64);
+                    op.due_us = (t_ms * 1e3) as u64;
+                    op.sent_us = (t_ms * 1e3) as u64;
                     op.done_us = op.sent_us + 900;
                     op.subject = Some(probe.to_string().into());
                     (op.outcome, op.error, op.status) = match answer(probe, name, t_ms) {

@@ -59,8 +59,12 @@ impl<'a> KnownFindings<'a> {
                 continue;
             };
             findings.push(finding);
-            inherited.extend((how >= ReleaseMatch::Inherited).then_some((finding.id.as_str(), version)));
-            optional.extend((how == ReleaseMatch::Earlier).then_some(finding.id.as_str()));
+            if how >= ReleaseMatch::Inherited {
+                inherited.insert(finding.id.as_str(), version);
+            }
+            if how == ReleaseMatch::Earlier {
+                optional.push(finding.id.as_str());
+            }
         }
         let scenario = &info.scenario;
         let repetitions = if scenario.stretched_to().is_some() { scenario.timeline.len().max(1) } else { 1 };

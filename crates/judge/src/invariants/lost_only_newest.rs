@@ -212,7 +212,8 @@ mod tests {
         for at_ms in [4_850.0, 19_000.0] {
             let mut run = lost_run(&MAJORITY);
             let last = run.history.last_mut().unwrap();
-            (last.sent_us, last.done_us) = (at_ms as u64 * 1_000, at_ms as u64 * 1_000 + 2_000);
+            last.sent_us = at_ms as u64 * 1_000;
+            last.done_us = at_ms as u64 * 1_000 + 2_000;
             for entry in &mut run.journal {
                 if matches!(entry.event, Event::FaultApplied { .. }) {
                     entry.t_ms = 4_840.0;

@@ -27,7 +27,7 @@ pub fn has_data(facts: &Facts) -> bool {
 fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
     let delay_ms = if facts.run.info.backend_kind().owns_nodes() { 0.0 } else { HOOK_TAKES_EFFECT_MS };
     let of = |fault: &'f FaultFact| {
-        let network = fault.network.as_ref().filter(|_| fault.applied.is_some());
+        let network = if fault.applied.is_some() { fault.network.as_ref() } else { None };
         let nodes =
             network.into_iter().flat_map(|network| network.without_quorum.iter().map(move |n| (network, n)));
         nodes.map(move |(network, node)| Silenced {
@@ -61,7 +61,8 @@ mod tests {
             .iter_mut()
             .find(|op| op.op == Workload::Kv2Write && op.node == Some(node("n1")) && op.sent_ms() >= sent_ms);
         let write = write.unwrap();
-        (write.outcome, write.done_us) = (Outcome::Ok, (done_ms * 1e3) as u64);
+        write.outcome = Outcome::Ok;
+        write.done_us = (done_ms * 1e3) as u64;
         run
     }
 

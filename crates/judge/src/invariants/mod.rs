@@ -190,7 +190,11 @@ pub fn invalidated_by_restore(facts: &Facts, id: &str) -> bool {
 /// decide the verdict.
 pub fn of_the_scenario(facts: &Facts) -> Vec<(String, Checked)> {
     let scenario = &facts.run.info.scenario;
-    let actions = (!scenario.actions.is_empty()).then(|| (ACTIONS_ROW.to_owned(), actions::check(facts)));
+    let actions = if scenario.actions.is_empty() {
+        None
+    } else {
+        Some((ACTIONS_ROW.to_owned(), actions::check(facts)))
+    };
     let own = scenario.own_expectations.iter().enumerate();
     let own = own.map(|(number, expected)| (expected.words(), assertions::check(facts, number, expected)));
     actions.into_iter().chain(own).collect()
@@ -230,7 +234,7 @@ pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow
 
 /// How many violations a cut list lacks.
 fn not_listed(what: &str, count: usize) -> Option<String> {
-    (count > 0).then(|| format!("{what} not listed: {count}"))
+    if count > 0 { Some(format!("{what} not listed: {count}")) } else { None }
 }
 
 /// ` through n2`: the node to which a request was sent.

@@ -114,9 +114,9 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
     let is_long =
         |it: &&Silenced| it.times.iter().any(|(from_ms, until_ms)| until_ms - from_ms >= SILENCED_MIN_MS);
     let nodes: BTreeSet<&NodeId> = silenced.iter().filter(is_long).map(|it| it.node).collect();
-    let untried = nodes.difference(&tried).filter(|_| attempts >= ATTEMPTS_MIN);
+    let untried = if attempts >= ATTEMPTS_MIN { &nodes - &tried } else { BTreeSet::new() };
     let untried =
-        sentences(untried.map(|node| {
+        sentences(untried.iter().map(|node| {
             format!("no request was sent to {node}, {}; add a load with `route: any`", words.whom)
         }));
     let too_few = if silenced.is_empty() { words.nobody.to_owned() } else { few() };

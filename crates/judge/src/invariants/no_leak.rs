@@ -28,7 +28,7 @@ pub fn check(facts: &Facts) -> Checked {
         if gaps.is_empty() && account.undecided == 0 { Verdict::Pass } else { Verdict::Inconclusive };
     let unmeasured = growth.not_measured.iter().filter(|_| has_data(facts));
     let unmeasured = unmeasured.map(|what| format!("not measured: {what}"));
-    let undecided = account.undecided_clause("gauge").filter(|_| has_data(facts));
+    let undecided = if has_data(facts) { account.undecided_clause("gauge") } else { None };
     let note = sentences(undecided.into_iter().chain(gaps).chain(unmeasured).chain([sensitivity.clone()]));
     Checked { checked: samples(facts).count() as u64, coverage, note, violations }
 }
@@ -43,7 +43,8 @@ pub fn complete(facts: &Facts, row: &mut InvariantRow) {
     };
     let is_stretched = facts.run.info.scenario.stretched_to().is_some();
     row.gating |= is_stretched && row.verdict == Verdict::Fail && leaks.any(is_long);
-    row.metrics.get_or_insert_default().growth = has_data(facts).then(|| Box::new(growth.clone()));
+    row.metrics.get_or_insert_default().growth =
+        if has_data(facts) { Some(Box::new(growth.clone())) } else { None };
 }
 
 fn assessment<'f>(facts: &'f Facts) -> &'f Assessment {

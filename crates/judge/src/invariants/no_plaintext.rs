@@ -54,7 +54,7 @@ mod tests {
     fn searched() -> PlaintextSearch {
         let place = |kind: PlaceKind| SearchedPlace {
             kind,
-            node: (kind != PlaceKind::RunFolder).then(|| node("n1")),
+            node: if kind != PlaceKind::RunFolder { Some(node("n1")) } else { None },
             files: 2,
             bytes: 1_000_000,
             control_found: true,

@@ -68,8 +68,11 @@ pub fn check(facts: &Facts) -> Checked {
     if !forwarded.is_empty() && (followed.is_empty() || followed.iter().any(|one| one.applied.is_none())) {
         doubts.push("not every follower reported its applied Raft index".to_owned());
     }
-    let sampled = (*compared >= COMPARED_PATHS_MAX)
-        .then(|| format!("a sample: at most {COMPARED_PATHS_MAX} paths are compared"));
+    let sampled = if *compared >= COMPARED_PATHS_MAX {
+        Some(format!("a sample: at most {COMPARED_PATHS_MAX} paths are compared"))
+    } else {
+        None
+    };
     let notes = sampled.into_iter().chain([settled(*settled_late, late), forwarded]);
     Checked::new((*compared).into(), doubts, violations).noted(notes)
 }
@@ -83,7 +86,7 @@ const SHARED: &str = "followers forwarded every request to the leader, and have 
 fn lagging(AppliedIndex { node, goal, applied }: &AppliedIndex) -> Option<Violation> {
     let applied = (*applied)?;
     let summary = format!("{node} applied Raft index {applied}, but the leader had committed {goal}");
-    (applied < *goal).then(|| violation(Code::RaftIndexBehind, summary, Vec::new()))
+    if applied < *goal { Some(violation(Code::RaftIndexBehind, summary, Vec::new())) } else { None }
 }
 
 fn about(difference: &NodeDifference) -> String {

@@ -12,8 +12,10 @@ pub(crate) fn check_together<'a>(
     is_wanted: impl Fn(InvariantId) -> bool,
 ) -> Vec<(InvariantId, Checked)> {
     type Found<'a> = (linearizable::Found, cas_exclusive::Found, Compared<'a>, responses_genuine::Found);
-    let [wants_orders, wants_winners, wants_writes, wants_responses] =
-        [Linearizable, CasExclusive, NoLostWrites, ResponsesGenuine].map(is_wanted);
+    let wants_orders = is_wanted(Linearizable);
+    let wants_winners = is_wanted(CasExclusive);
+    let wants_writes = is_wanted(NoLostWrites);
+    let wants_responses = is_wanted(ResponsesGenuine);
     let is_incomplete = why_incomplete(facts).is_some();
     let reads = no_lost_writes::read_back(facts);
     let found =

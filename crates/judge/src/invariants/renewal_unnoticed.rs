@@ -94,7 +94,8 @@ mod tests {
         let mut run = renewed(|_, _| Response::ok(2.0)).build();
         let just_then = |op: &&mut Operation| op.node == Some(node("n2")) && op.sent_us >= 12_050_000;
         let op = run.history.iter_mut().find(just_then).unwrap();
-        (op.outcome, op.error) = (vaultquake_model::Outcome::Failed, Some(vaultquake_model::ErrorKind::Tls));
+        op.outcome = vaultquake_model::Outcome::Failed;
+        op.error = Some(vaultquake_model::ErrorKind::Tls);
         let (failed, found) = verdict(check, &run);
         assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
         let summary = &found.violations[0].summary;

@@ -106,7 +106,10 @@ fn describe(facts: &Facts, EntryDifference { key_prefix, values }: &EntryDiffere
         }
         _ => None,
     });
-    if let Some((fault, nodes)) = flipped.filter(|_| by_digest.len() == 2 && !by_digest.contains_key(&None)) {
+    if let Some((fault, nodes)) = flipped
+        && by_digest.len() == 2
+        && !by_digest.contains_key(&None)
+    {
         let nodes = nodes.join(" and ");
         return (
             Code::ReplicaKeepsDamage,

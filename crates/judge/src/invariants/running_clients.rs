@@ -71,9 +71,11 @@ pub(super) fn check(facts: &Facts) -> Checked {
 }
 
 fn failure(seen: &Deliveries, within_ms: f64) -> Option<(ClientFailure, Violation)> {
-    match gave_up(seen, within_ms).filter(|_| seen.exit.is_none() || seen.is_restarted) {
-        Some(found) => Some((ClientFailure::StoppedDelivering, found)),
-        None => Some((ClientFailure::Exited, exited(seen)?)),
+    match gave_up(seen, within_ms) {
+        Some(found) if seen.exit.is_none() || seen.is_restarted => {
+            Some((ClientFailure::StoppedDelivering, found))
+        }
+        _ => Some((ClientFailure::Exited, exited(seen)?)),
     }
 }
 

@@ -79,7 +79,8 @@ mod tests {
         for edge_us in [11_900_000, 21_950_000] {
             let to_n3 = |op: &&mut Operation| op.node == Some(node("n3")) && op.sent_us >= edge_us;
             let op = run.history.iter_mut().find(to_n3).unwrap();
-            (op.outcome, op.done_us) = (Outcome::Ok, op.sent_us + 100_000);
+            op.outcome = Outcome::Ok;
+            op.done_us = op.sent_us + 100_000;
         }
         assert_eq!(verdict(check, &run).0, Verdict::Pass);
     }

@@ -45,7 +45,9 @@ pub fn check(facts: &Facts) -> Checked {
             }
             for (kind, ops) in of_node {
                 if ops.requests < ASKED_MIN {
-                    rare.extend(is_required(&rest).then_some(kind.1));
+                    if is_required(&rest) {
+                        rare.insert(kind.1);
+                    }
                     continue;
                 }
                 checked += ops.requests as u64;
@@ -88,7 +90,8 @@ fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
         // A request that was never answered belongs to the pause in which it was sent.
         let was_begun_within =
             rest.start_ms <= sent_ms && sent_ms < rest.end_ms && op.done_us > op.sent_us + NEVER_ANSWERED_US;
-        if let Some(node) = op.shape.node.as_ref().filter(|_| !op.route.is_service())
+        if !op.route.is_service()
+            && let Some(node) = &op.shape.node
             && (is_within || was_begun_within)
         {
             asked.entry((node, op.op)).or_default().add(&op);

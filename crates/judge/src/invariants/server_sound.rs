@@ -115,10 +115,11 @@ pub fn check(facts: &Facts) -> Checked {
         }
         let under = moments_ms.iter().find_map(|t_ms| taken_from(facts, &defect.node, *t_ms));
         let damaged = || {
-            moments_ms
-                .iter()
-                .find_map(|t_ms| damaged_by(facts, &defect.node, *t_ms))
-                .filter(|_| defect.kind != DefectKind::DataRace)
+            if defect.kind != DefectKind::DataRace {
+                moments_ms.iter().find_map(|t_ms| damaged_by(facts, &defect.node, *t_ms))
+            } else {
+                None
+            }
         };
         match under.filter(|_| gives_up(defect)).or_else(damaged) {
             Some(fault) => notes.push(format!("{} {} under {fault}", defect.node, defect.kind.words())),
@@ -207,7 +208,11 @@ fn changed_before(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
         _ => return None,
     };
     let after_ms = gone_ms - track.segments[last].start_ms;
-    (last > 0 && after_ms <= CHANGED_WITHIN_MS).then(|| format!(" {after_ms:.0} ms after it became {became}"))
+    if last > 0 && after_ms <= CHANGED_WITHIN_MS {
+        Some(format!(" {after_ms:.0} ms after it became {became}"))
+    } else {
+        None
+    }
 }
 
 /// Why a running node that does not serve proves nothing.

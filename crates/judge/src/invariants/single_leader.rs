@@ -77,12 +77,14 @@ pub fn check(facts: &Facts) -> Checked {
         Some(format!("{} was not seen from {:.1} s to {:.1} s", track.node, start_ms / 1e3, end_ms / 1e3))
     });
     doubts.extend(blind);
-    let claims = (claims_only > 0).then(|| {
-        format!(
+    let claims = if claims_only > 0 {
+        Some(format!(
             "two nodes claimed to be active at once {claims_only} times, \
              without contradicting acknowledgements"
-        )
-    });
+        ))
+    } else {
+        None
+    };
     Checked::new(acks, doubts, violations).noted(claims)
 }
 

@@ -157,11 +157,17 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
         let is_emptied = is_emptied(facts, secret);
         secret.each(|op| {
             let may_be_stored = op.outcome != Outcome::Failed || facts.repeater(op).is_some();
-            let Some(value) = op.sent_value().filter(|_| may_be_stored) else { return };
+            if !may_be_stored {
+                return;
+            }
+            let Some(value) = op.sent_value() else { return };
             if values.values().any(|held| *held == value) {
                 compared.senders.insert((key, value), *op);
             }
-            let Some(version) = op.version().filter(|_| taken.must_have(op) && !is_emptied) else { return };
+            if !taken.must_have(op) || is_emptied {
+                return;
+            }
+            let Some(version) = op.version() else { return };
             // A version that was acknowledged twice counts once.
             let rivals = reused.get(&(key, version)).into_iter().flatten();
             if rivals.take_while(|rival| rival.at != op.at).all(|rival| !taken.must_have(rival)) {
@@ -285,7 +291,7 @@ mod tests {
     }
 
     fn until(op: &Operation, t_ms: f64) -> Option<String> {
-        op.digest.clone().filter(|_| op.sent_ms() < t_ms)
+        if op.sent_ms() < t_ms { op.digest.clone() } else { None }
     }
 
     fn verdict(run: &SavedRun) -> (Verdict, Checked) {
@@ -391,7 +397,8 @@ mod tests {
     fn a_write_of_unknown_outcome_may_be_in_it() {
         let mut run = run(|op| until(op, 3e3));
         let write = run.history.iter_mut().find(|op| op.id == 5).unwrap();
-        (write.outcome, write.version) = (Outcome::Unknown, None);
+        write.outcome = Outcome::Unknown;
+        write.version = None;
         assert_eq!(verdict(&run).0, Verdict::Pass);
     }
 }

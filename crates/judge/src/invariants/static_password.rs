@@ -65,8 +65,11 @@ fn rejected(number: u32, attempts: &[Attempt]) -> Option<Violation> {
         "password {number} was handed out for {} after the database had rejected it",
         seconds(for_ms)
     );
-    (for_ms > STORED_WITHIN_MS)
-        .then(|| violation(Code::StaticPasswordRejected, summary, vec![line(first.entry), line(last.entry)]))
+    if for_ms > STORED_WITHIN_MS {
+        Some(violation(Code::StaticPasswordRejected, summary, vec![line(first.entry), line(last.entry)]))
+    } else {
+        None
+    }
 }
 
 fn overdue(facts: &Facts, number: u32, attempts: &[Attempt]) -> Option<Violation> {

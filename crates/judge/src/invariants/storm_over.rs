@@ -197,7 +197,10 @@ mod tests {
         let logins = |served| {
             let mut event = made(None);
             if let Event::StormMade { leases, made, median_ms, p99_ms, .. } = &mut event {
-                (*leases, *made, *median_ms, *p99_ms) = (false, served, Some(400.0), Some(2.5e3));
+                *leases = false;
+                *made = served;
+                *median_ms = Some(400.0);
+                *p99_ms = Some(2.5e3);
             }
             verdict(check, &kill_run().event(15e3, event).build())
         };

@@ -211,15 +211,18 @@ impl<'f> Found<'f> {
     fn add(&mut self, facts: &Facts, group: &KeyHistory, nodes: &Responses<'f>, rotations: &Rotations) {
         let mut all = foldhash::HashMap::default();
         group.each(|op| {
-            if let Some(number) = op.ciphertext().filter(|_| op.is_ok() && op.op.makes_a_ciphertext()) {
+            if op.is_ok()
+                && op.op.makes_a_ciphertext()
+                && let Some(number) = op.ciphertext()
+            {
                 all.insert(number, Made { number, op: *op, rotations });
             }
         });
         self.ciphertexts += all.len();
         all.values().for_each(|made| self.at_the_end(made, nodes));
         group.each(|op| {
-            if let Some(made) =
-                op.ciphertext().filter(|_| op.op == Workload::TransitDecrypt).and_then(|it| all.get(&it))
+            if op.op == Workload::TransitDecrypt
+                && let Some(made) = op.ciphertext().and_then(|it| all.get(&it))
             {
                 self.during_the_load(made, op, facts.history().shape(op));
             }

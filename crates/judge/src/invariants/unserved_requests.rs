@@ -32,7 +32,9 @@ impl Service {
         if !op.is_served && op.error != Some(ErrorKind::Exhausted) {
             let unserved = &mut self.unserved[usize::from(op.needs_no_slowness())];
             unserved.count += 1;
-            unserved.evidence.extend((unserved.count <= EVIDENCE_MAX).then_some(op.at));
+            if unserved.count <= EVIDENCE_MAX {
+                unserved.evidence.push(op.at);
+            }
         }
     }
 
@@ -48,16 +50,18 @@ impl Service {
         let bad = slow.count + certain.count;
         let all = self.requests;
         let are_many = |count: usize| count >= UNSERVED_MIN && count as f64 > UNSERVED_SHARE * all as f64;
-        are_many(bad).then(|| {
-            // The evidence shows whether errors that a busy machine cannot cause suffice.
-            let (first, then) = if are_many(certain.count) { (certain, slow) } else { (slow, certain) };
-            let evidence =
-                first.evidence.iter().chain(&then.evidence).take(EVIDENCE_MAX).map(|at| line_at(facts, *at));
-            violation(
-                code,
-                format!("{node} did not serve {bad} of {all} {workload} {when}"),
-                evidence.collect(),
-            )
-        })
+        if !are_many(bad) {
+            return None;
+        }
+
+        // The evidence shows whether errors that a busy machine cannot cause suffice.
+        let (first, then) = if are_many(certain.count) { (certain, slow) } else { (slow, certain) };
+        let evidence =
+            first.evidence.iter().chain(&then.evidence).take(EVIDENCE_MAX).map(|at| line_at(facts, *at));
+        Some(violation(
+            code,
+            format!("{node} did not serve {bad} of {all} {workload} {when}"),
+            evidence.collect(),
+        ))
     }
 }

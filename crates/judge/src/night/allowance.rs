@@ -16,7 +16,11 @@ pub(super) fn allowance(night: &Night, key: &FindingKey, tally: &Tally) -> Optio
     if let Some(entry) = night.evidence.accepted.iter().find(|entry| covers(night, entry, key, tally)) {
         return Some((Excuse::Accepted, entry.reason.clone()));
     }
-    is_tolerated(night, key, tally).then(|| (Excuse::UnpromisedLatency, WHY_TOLERATED.into()))
+    if is_tolerated(night, key, tally) {
+        Some((Excuse::UnpromisedLatency, WHY_TOLERATED.into()))
+    } else {
+        None
+    }
 }
 
 /// A safety violation is accepted only in the scenario that an entry names.

@@ -88,12 +88,11 @@ pub(super) fn compare(night: &Night, item: &ItemRuns) -> Option<BenchmarkRow> {
     let turns_ms =
         |metric| turns.clone().filter_map(|run| value_ms(metric, run.decided()?)).collect::<Vec<_>>();
     // Both twins share what is not in the files, such as `--server`, so the earlier nights count too.
-    let earlier = night
-        .evidence
-        .history
-        .items
-        .get(&item.name)
-        .filter(|_| metric == Outage && !night.evidence.needs_comparison);
+    let earlier = if metric == Outage && !night.evidence.needs_comparison {
+        night.evidence.history.items.get(&item.name)
+    } else {
+        None
+    };
     let rows = [
         Some(compare_with(night, item, metric, turns_ms(metric), true)),
         earlier.map(|earlier| compare_with(night, item, metric, earlier.outages_ms.clone(), false)),

@@ -135,8 +135,10 @@ fn calm_read_ms(result: &RunResult, charts: &ChartData) -> Option<f64> {
 }
 
 fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(String, Disruption)> {
-    let (first, last) =
-        result.faults.first().zip(result.faults.last()).filter(|_| scenario.limits_an_outage())?;
+    if !scenario.limits_an_outage() {
+        return None;
+    }
+    let (first, last) = result.faults.first().zip(result.faults.last())?;
     let held = scenario
         .timeline
         .last()

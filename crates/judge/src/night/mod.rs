@@ -184,7 +184,10 @@ impl NightEvidence {
     }
 
     fn changes_from(&self, before: &Settings) -> Vec<String> {
-        let Some(now) = self.settings(&self.runs).filter(|_| !before.is_empty()) else { return Vec::new() };
+        if before.is_empty() {
+            return Vec::new();
+        }
+        let Some(now) = self.settings(&self.runs) else { return Vec::new() };
         let names: BTreeSet<_> =
             before.keys().chain(now.keys()).filter(|name| before.get(*name) != now.get(*name)).collect();
         names

@@ -36,12 +36,12 @@ pub(super) struct ScenarioRecord {
 
 fn budget_of(promise: &Objective) -> Option<ErrorBudget> {
     let is_budget = promise.id == ObjectiveId::Availability.name() && promise.target.unit == Unit::Percent;
-    is_budget.then_some(ErrorBudget { target_percent: promise.target.value })
+    if is_budget { Some(ErrorBudget { target_percent: promise.target.value }) } else { None }
 }
 
 fn mean_cost_s<'n>(runs: impl Iterator<Item = &'n Measured>) -> Option<f64> {
     let costs: Vec<f64> = runs.filter_map(|run| Some(run.cost.as_ref()?.1.seconds)).collect();
-    (!costs.is_empty()).then(|| costs.iter().sum::<f64>() / costs.len() as f64)
+    if costs.is_empty() { None } else { Some(costs.iter().sum::<f64>() / costs.len() as f64) }
 }
 
 /// A run without a verdict counts if it costs more than the others or its outage did not end. A cheap one may
@@ -208,14 +208,15 @@ fn sum_up(readings: &[Reading], promise: &mut PromiseRow) {
         return;
     };
     promise.note = describe(readings, worst, status);
-    (promise.status, promise.measured) = (status, worst.row.measured);
+    promise.status = status;
+    promise.measured = worst.row.measured;
 }
 
 fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> String {
     let counts = [(Verdict::Fail, "missed"), (Verdict::Pass, "kept"), (Verdict::Inconclusive, "undecided")]
         .map(|(verdict, word)| {
             let count = readings.iter().filter(|reading| reading.verdict() == verdict).count();
-            (count > 0).then(|| format!("{word} in {}", counted(count as u64, "run")))
+            if count > 0 { Some(format!("{word} in {}", counted(count as u64, "run"))) } else { None }
         });
     let mut note = counts.into_iter().flatten().collect::<Vec<_>>().join(", ");
     let scenario = &worst.item.item.scenario;
@@ -227,7 +228,9 @@ fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> Str
     if needs_the_whole_machine(&worst.row.id) {
         note += &format!(" at {:.0} requests a second", worst.run.requests_per_second());
     }
-    note.extend(worst.cause().filter(|_| status != Holds).map(|cause| format!(": {cause}")));
+    if status != Holds {
+        note.extend(worst.cause().map(|cause| format!(": {cause}")));
+    }
     note
 }
 
@@ -252,7 +255,11 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
             let calm_s = mean_cost_s(item.decided().filter(|run| !run.is_overloaded));
             calm_s.is_some_and(|calm_s| calm_s * failures > budget.month_s())
         });
-        (!is_certain).then(|| "that rests on runs without a verdict, or on an overloaded machine".to_owned())
+        if is_certain {
+            None
+        } else {
+            Some("that rests on runs without a verdict, or on an overloaded machine".to_owned())
+        }
     } else {
         benchmark()
             .find_map(unknown_cost)
@@ -282,6 +289,8 @@ fn unknown_cost(item: &ItemRuns) -> Option<String> {
 /// Such a fault can spend any budget, however rare it is.
 fn unbounded_cost(night: &Night, item: &ItemRuns) -> Option<String> {
     let has_failed = item.decided().any(|run| run.result.verdict == Verdict::Fail);
-    (cost(night, item)?.is_lower_bound && (item.is_benchmark || has_failed))
-        .then(|| format!("in {}, requests failed for as long as the fault lasted", item.item.scenario))
+    if !cost(night, item)?.is_lower_bound || !item.is_benchmark && !has_failed {
+        return None;
+    }
+    Some(format!("in {}, requests failed for as long as the fault lasted", item.item.scenario))
 }

@@ -117,7 +117,7 @@ fn sketch_night(random: &mut ChaCha12Rng, expects_failover: bool) -> Vec<Sketch>
                 is_valid: random.random_bool(0.93),
                 is_overloaded: random.random_bool(0.15),
                 side_by_side: if is_benchmark { 1 } else { random.random_range(1..=2) },
-                bug: random.random_bool(0.01).then(|| random.random_range(0..BUGS.len())),
+                bug: if random.random_bool(0.01) { Some(random.random_range(0..BUGS.len())) } else { None },
             });
         }
     }

@@ -37,7 +37,10 @@ fn run(name: &str, seconds: f64) -> NightRun {
     measured.result.objectives.retain(|row| row.id == MTTR);
     measured.result.invariants.retain(|row| row.id == "no-lost-writes");
     let row = &mut measured.result.objectives[0];
-    (row.gating, row.verdict, row.measured, row.source) = (true, verdict, Some(seconds), "ours".into());
+    row.gating = true;
+    row.verdict = verdict;
+    row.measured = Some(seconds);
+    row.source = "ours".into();
     measured.result.verdict = verdict;
     measured.cost = Some(("leader".into(), Disruption { seconds, lasting_share: 0.0 }));
     let listed = SuiteRun {
@@ -56,7 +59,8 @@ pub(super) fn runs(name: &str, seconds: &[f64]) -> Vec<NightRun> {
 }
 
 pub(super) fn invalidate(run: &mut Measured) {
-    (run.result.verdict, run.is_valid) = (Inconclusive, false);
+    run.result.verdict = Inconclusive;
+    run.is_valid = false;
 }
 
 pub(super) fn edited(mut runs: Vec<NightRun>, edit: impl FnMut(&mut Measured)) -> Vec<NightRun> {
@@ -66,7 +70,9 @@ pub(super) fn edited(mut runs: Vec<NightRun>, edit: impl FnMut(&mut Measured)) -
 
 pub(super) fn lose_a_write(run: &mut Measured) {
     let row = &mut run.result.invariants[0];
-    (row.gating, row.verdict, row.violations) = (true, Fail, vec![Violation::default()]);
+    row.gating = true;
+    row.verdict = Fail;
+    row.violations = vec![Violation::default()];
     run.result.verdict = Fail;
 }
 
@@ -233,22 +239,25 @@ fn a_longer_outage_is_news_within_its_promise_and_never_becomes_the_baseline_by_
 fn latency_is_compared_only_with_runs_that_took_turns() {
     let reads = |mut median_us: u64| {
         edited(runs(BENCHMARK, &[0.0; 5]), |run| {
-            (run.cost, run.result.faults, median_us) = (None, Vec::new(), median_us + 10);
+            run.cost = None;
+            run.result.faults = Vec::new();
+            median_us += 10;
             run.calm_read_ms = Some(median_us as f64 / 1e3);
         })
     };
     let mut nights = Nights::new();
     nights.expect(reads(1_000), Pass, &[]);
     nights.expect(reads(3_000), Pass, &[]);
-    (nights.evidence.against, nights.evidence.needs_comparison) = (Some(Vec::new()), true);
+    nights.evidence.against = Some(Vec::new());
+    nights.evidence.needs_comparison = true;
     nights.expect(reads(1_000), Inconclusive, &[]);
     nights.evidence.against = Some(reads(1_000));
     nights.expect(reads(1_100), Pass, &[]);
     nights.expect(reads(1_300), Fail, &[New]);
     for (medians_us, is_noisy) in [([1_000, 1_000, 1_050], false), ([700, 1_000, 1_900], true)] {
         let Nights { mut evidence, suite } = Nights::new();
-        (evidence.against, evidence.runs) =
-            (Some(reads(1_000)), medians_us.map(|us| reads(us).remove(0)).into());
+        evidence.against = Some(reads(1_000));
+        evidence.runs = medians_us.map(|us| reads(us).remove(0)).into();
         assert_eq!(evidence.wants_repeat(&suite, &item(BENCHMARK)), is_noisy);
         evidence.commit = Some("tonight".into());
         let report = evidence.judge(&suite);
@@ -285,7 +294,8 @@ fn availability_is_what_the_faults_leave_of_the_budget() {
     nights.accept("availability", None);
     let accepted = &nights.expect(kill(), Pass, &[Known]).promises[1];
     assert_eq!((accepted.status, accepted.accepted.as_deref()), (PromiseStatus::Missed, Some("agreed")));
-    (nights.evidence.accepted, nights.evidence.failures_per_month) = (Vec::new(), 40.0);
+    nights.evidence.accepted = Vec::new();
+    nights.evidence.failures_per_month = 40.0;
     nights.expect(kill(), Fail, &[New]);
 }
 
@@ -314,7 +324,8 @@ fn only_a_valid_run_keeps_a_promise_whatever_its_other_rows_say() {
         let Nights { mut evidence, suite } = Nights::new();
         evidence.runs = edited(runs(BENCHMARK, &[seconds]), |run| {
             run.result.objectives[0].gating = false;
-            (run.result.verdict, run.is_valid) = (verdict, is_valid);
+            run.result.verdict = verdict;
+            run.is_valid = is_valid;
         });
         assert_eq!(evidence.judge(&suite).promises[0].status, expected, "{seconds} {verdict} {is_valid}");
     }
@@ -375,7 +386,8 @@ fn a_repeat_excuses_a_failed_setup_and_no_later_error() {
     for (has_harness_failed, verdict) in [(false, Some(Pass)), (true, None)] {
         let Nights { mut evidence, suite } = Nights::new();
         evidence.runs = runs(OTHER, &[9.0, 9.0]);
-        (evidence.runs[0].measured, evidence.runs[0].has_harness_failed) = (None, has_harness_failed);
+        evidence.runs[0].measured = None;
+        evidence.runs[0].has_harness_failed = has_harness_failed;
         assert_eq!(evidence.judge(&suite).verdict, verdict);
     }
 }
@@ -405,7 +417,8 @@ fn a_slower_health_check_shows_behind_elections_that_vary_more() {
         edited(runs(BENCHMARK, &[9.0, 10.0, 12.0, 14.0, 15.0]), |run| {
             let (route, cost) = run.cost.as_mut().unwrap();
             run.result.failovers[0].phases_ms.first_write = Some(cost.seconds * 1e3);
-            (*route, cost.seconds) = ("service:balancer".into(), cost.seconds * 1.01 + lag_s);
+            *route = "service:balancer".into();
+            cost.seconds = cost.seconds * 1.01 + lag_s;
         })
     };
     let mut nights = Nights::new();
@@ -441,7 +454,9 @@ fn an_upgrade_decides_its_own_promise_outside_the_benchmark() {
         nights.evidence.promises[0].id = id.into();
         let upgrade = edited(runs(OTHER, &[9.0]), |run| {
             let row = &mut run.result.objectives[0];
-            (row.id, row.gating, row.verdict) = (id.into(), false, Fail);
+            row.id = id.into();
+            row.gating = false;
+            row.verdict = Fail;
         });
         assert_eq!(nights.expect(upgrade, Pass, &[]).promises[0].status, status);
     }
@@ -468,10 +483,13 @@ fn a_burst_of_other_work_does_not_change_the_read_that_is_compared() {
 fn the_longest_outage_is_that_of_any_failover_and_a_miss_is_repeated() {
     const RTO: &str = "failover.rto";
     let mut nights = Nights::new();
-    (nights.evidence.are_promises_own, nights.evidence.promises[0].id) = (true, RTO.into());
+    nights.evidence.are_promises_own = true;
+    nights.evidence.promises[0].id = RTO.into();
     let unexpected = |run: &mut Measured| {
         let row = &mut run.result.objectives[0];
-        (row.id, row.gating, run.result.verdict) = (RTO.into(), false, Pass);
+        row.id = RTO.into();
+        row.gating = false;
+        run.result.verdict = Pass;
     };
     let with_other = |seconds: &[f64], is_decided: bool| {
         let others = edited(runs(OTHER, seconds), |run| {

@@ -143,10 +143,11 @@ fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRo
     };
     let when = |firings: &[(f64, &Activation)]| {
         let (firing_ms, first) = firings[0];
-        let lasted = first
-            .resolved_ms
-            .filter(|_| firings.len() == 1)
-            .map(|t_ms| format!(" for {}", seconds(t_ms - firing_ms)));
+        let lasted = if firings.len() == 1 {
+            first.resolved_ms.map(|t_ms| format!(" for {}", seconds(t_ms - firing_ms)))
+        } else {
+            None
+        };
         let took = seconds((firing_ms - fault_ms).max(0.0));
         format!("{name} fired{} {took} after the fault{}", instances(firings), lasted.unwrap_or_default())
     };

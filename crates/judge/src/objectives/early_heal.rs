@@ -29,7 +29,7 @@ impl<'f> Heal<'f> {
         let requested_ms = fault.heal_requested_ms?;
         let needs_a_failover =
             fault.kind.heals_itself_after().is_none() && facts.lost_quorum(fault).is_none();
-        needs_a_failover.then_some(Self { facts, failover, fault, applied_ms, requested_ms })
+        if needs_a_failover { Some(Self { facts, failover, fault, applied_ms, requested_ms }) } else { None }
     }
 
     pub fn is_early_for_cluster(&self) -> bool {
@@ -90,7 +90,10 @@ pub fn needs_the_end(figure: &Measurement, bound: &Bound) -> bool {
 
 /// Takes the pass from a figure that an early heal may have shortened.
 pub fn cut_short(figure: Measurement, bound: &Bound, early_heal: Option<Heal>) -> Measurement {
-    let Some(heal) = early_heal.filter(|_| needs_the_end(&figure, bound)) else { return figure };
+    if !needs_the_end(&figure, bound) {
+        return figure;
+    }
+    let Some(heal) = early_heal else { return figure };
     let heals_on_failover = heal.facts.run.info.scenario.timeline.iter().any(|step| step.heal_on_failover);
     let reason = format!(
         "requests worked again only after the heal at {:.1} s, which shows no failover; raise `heal_after`{}",
@@ -121,11 +124,11 @@ pub fn cut_short_by_a_follower(
             && facts.failovers.iter().all(|failover| failover.fault != fault.id)
             && facts.lost_quorum(fault).is_none()
     };
-    match facts.disturbing_faults().find(ends_an_outage).filter(|_| needs_the_end(&figure, bound)) {
-        Some(fault) => figure.doubted(format!(
+    match facts.disturbing_faults().find(ends_an_outage) {
+        Some(fault) if needs_the_end(&figure, bound) => figure.doubted(format!(
             "requests worked again only after the heal of {}; raise `heal_after`",
             fault.id
         )),
-        None => figure,
+        _ => figure,
     }
 }

@@ -25,8 +25,11 @@ pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
     let violations = missed.map(missed_alert).collect();
     let mut metrics = InvariantMetrics::default();
     metrics.alerts = Some(Box::new(AlertCoverage { incidents, firings }));
-    let none =
-        (account.total() == 0).then(|| "there was no outage, and no node was down or sealed".to_owned());
+    let none = if account.total() == 0 {
+        Some("there was no outage, and no node was down or sealed".to_owned())
+    } else {
+        None
+    };
     Some(InvariantRow {
         id: ALERTED_ROW.into(),
         gating: false,
@@ -59,9 +62,11 @@ pub(super) fn judge_incidents(facts: &Facts, rules: &[RuleSeen], doubts: &[Strin
             .faults
             .iter()
             .any(|fault| fault.is_felt_in(incident.start_ms - ELECTION_MS, incident.end_ms));
-        let doubt = || doubts.first().cloned().or_else(|| facts.host_overload().filter(|_| !has_fault));
+        let doubt =
+            || doubts.first().cloned().or_else(|| if has_fault { None } else { facts.host_overload() });
         if let Some(doubt) = (verdict == Verdict::Fail).then(doubt).flatten() {
-            (verdict, note) = (Verdict::Inconclusive, format!("{note} (but {doubt})"));
+            verdict = Verdict::Inconclusive;
+            note = format!("{note} (but {doubt})");
         }
         let reported_by = case.reports().filter_map(|(rule, it)| rule.firing(it)).collect();
         IncidentRow { incident, reported_by, verdict, note }
@@ -95,7 +100,9 @@ impl<'c, 'f> Case<'c, 'f> {
         for alert @ (rule, it) in alerts {
             if rule.held_before(it, onset_ms) {
                 let reason = "was pending since the setup; make `steady` longer";
-                case.doubtful.extend(case.is_own(it).then_some((alert, reason)));
+                if case.is_own(it) {
+                    case.doubtful.push((alert, reason));
+                }
             } else if !case.is_own(it) && it.firing_ms.is_some_and(|t_ms| t_ms < cause_ms) {
                 case.doubtful
                     .push((alert, "still fired for an earlier fault; leave more time between the faults"));
@@ -284,7 +291,11 @@ impl<'c, 'f> Case<'c, 'f> {
             return Some("when a node changed its role".to_owned());
         }
         let waiting = self.waiting().filter(|it| it.loaded.wait_ms + NOTICE_MS > self.incident.length_ms());
-        waiting.filter(|_| !self.is_own(ended)).map(|it| format!("while {} was pending", it.loaded.alert))
+        if self.is_own(ended) {
+            None
+        } else {
+            waiting.map(|it| format!("while {} was pending", it.loaded.alert))
+        }
     }
 }
 

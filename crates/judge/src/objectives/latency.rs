@@ -142,15 +142,17 @@ pub(crate) fn slow_control_probe(
 ) -> Option<String> {
     let Contamination { bad_ms, covered_ms } =
         Contamination::of(&facts.control, start_ms, end_ms, objective_ms);
-    (bad_ms > covered_ms * CONTAMINATED_SHARE_MAX).then(|| {
-        format!(
+    if bad_ms > covered_ms * CONTAMINATED_SHARE_MAX {
+        Some(format!(
             "this machine was too busy to judge latency: in {:.0} of {:.0} seconds the control probe, which \
              uses no server, was itself slower than the objective; {}",
             bad_ms / 1e3,
             covered_ms / 1e3,
             cpu(facts, start_ms, end_ms)
-        )
-    })
+        ))
+    } else {
+        None
+    }
 }
 
 /// Says which processes used the CPU in `[start_ms, end_ms)`.

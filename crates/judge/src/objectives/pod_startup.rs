@@ -25,7 +25,9 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
         for fault in facts.disturbing_faults() {
             let pods: Vec<_> = seen.pods.iter().filter(|pod| pod.fault == Some(&fault.id)).collect();
             let mut figure = during(fault, &pods, &bound, unit);
-            if let Some(usual_ms) = usual_ms.filter(|_| figure.measured.is_some()) {
+            if figure.measured.is_some()
+                && let Some(usual_ms) = usual_ms
+            {
                 figure.note += &format!("; before the faults a pod waited {:.1} s", usual_ms / 1e3);
             }
             if usual.as_ref().is_some_and(|usual| usual.verdict == Verdict::Fail) {
@@ -62,7 +64,7 @@ fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Me
         note += &format!("; {} could not be measured ({reason})", counted(lost.len() as u64, "more pod"));
     }
     let interval = [waited_ms * unit, waited_ms.max(gap_ms) * unit];
-    let healed_ms = fault.healed_ms().filter(|_| !fault.kind.is_one_shot());
+    let healed_ms = if fault.kind.is_one_shot() { None } else { fault.healed_ms() };
     let doubt = match verdict_of(bound, interval) {
         Verdict::Fail => None,
         _ if healed_ms.is_some_and(|healed_ms| waits.iter().all(|wait| wait.1 > healed_ms)) => {

@@ -21,9 +21,11 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
     let words = sessions.in_words(!facts.forwarding().is_empty());
     let oldest_us = oldest.map_or(0, |stale| stale.by_us());
     let has_several_routes = facts.parts.iter().filter(|part| part.op.reads_a_secret()).count() > 1;
-    let route = oldest
-        .filter(|_| has_several_routes)
-        .map(|stale| format!("; the oldest via {}", facts.history().shape(&stale.read).route));
+    let route = if has_several_routes {
+        oldest.map(|stale| format!("; the oldest via {}", facts.history().shape(&stale.read).route))
+    } else {
+        None
+    };
     let figure = Measurement::exact(&bound, oldest_us as f64 / 1e3 * unit);
     Measurement { samples: sessions.reads, note: words + &route.unwrap_or_default(), ..figure }.into()
 }

@@ -71,8 +71,11 @@ fn at_heal(facts: &Facts, fault: &FaultFact, part: &Part, period: &FailingPeriod
         });
     }
     let could_have_noticed = part.route.is_service() || last_ms >= led_ms + STANDBY_NOTICE_MS;
-    (could_have_noticed && period.end_ms >= heal_ms - UNDER_WAY_MS)
-        .then(|| Unended::Doubt(format!("requests still failed at the heal at {held}; raise `heal_after`")))
+    if could_have_noticed && period.end_ms >= heal_ms - UNDER_WAY_MS {
+        Some(Unended::Doubt(format!("requests still failed at the heal at {held}; raise `heal_after`")))
+    } else {
+        None
+    }
 }
 
 /// From when on the cluster had a leader during the fault. `None` if none took over.
@@ -87,6 +90,9 @@ fn led_from_ms(facts: &Facts, fault: &FaultFact) -> Option<f64> {
 
 fn at_end_of_load(facts: &Facts, part: &Part, period: &FailingPeriod) -> Option<Unended> {
     let last_due_ms = facts.of_part(part).last_ms(|_| true, |total| total.last_due_us)?;
-    (period.length_ms() >= LASTING_MS && period.end_ms > last_due_ms - UNDER_WAY_MS)
-        .then(|| Unended::Doubt(STILL_FAILING.into()))
+    if period.length_ms() >= LASTING_MS && period.end_ms > last_due_ms - UNDER_WAY_MS {
+        Some(Unended::Doubt(STILL_FAILING.into()))
+    } else {
+        None
+    }
 }

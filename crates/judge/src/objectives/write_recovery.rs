@@ -81,7 +81,10 @@ fn other_routes(routes: &[&RouteRecovery]) -> String {
 /// `heal_after`, and says nothing about the cluster. A restart ends by itself, so it is measured.
 fn without_failover(facts: &Facts, failover: &Failover) -> Option<Measurement> {
     let fault = facts.fault_of(failover)?;
-    let lost = facts.lost_quorum(fault).filter(|_| fault.kind.heals_itself_after().is_none())?;
+    if fault.kind.heals_itself_after().is_some() {
+        return None;
+    }
+    let lost = facts.lost_quorum(fault)?;
     let then = failover.phases_ms.first_write.map_or("no write was acknowledged again".to_owned(), |ms| {
         format!("writes worked again only after the heal, {:.1} s after the fault", ms / 1e3)
     });

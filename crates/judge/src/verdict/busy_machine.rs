@@ -113,9 +113,15 @@ impl<'f> BusyMachine<'f> {
     pub fn explains_delay(&self, took_ms: f64, is_in_time: impl Fn(f64) -> bool) -> Option<String> {
         let overload = self.overload.as_ref()?;
         let waited_ms = self.waiting.most_within_ms(took_ms, self.facts.loaded_from_ms());
-        (waited_ms > 0.0 && is_in_time(took_ms - waited_ms)).then(|| {
-            format!("{overload}; the servers waited for up to {} of {}", seconds(waited_ms), seconds(took_ms))
-        })
+        if waited_ms > 0.0 && is_in_time(took_ms - waited_ms) {
+            Some(format!(
+                "{overload}; the servers waited for up to {} of {}",
+                seconds(waited_ms),
+                seconds(took_ms)
+            ))
+        } else {
+            None
+        }
     }
 
     /// For a share of requests, or a count of what clients lost. Waiting for a part of the time fails at most
@@ -134,8 +140,10 @@ impl<'f> BusyMachine<'f> {
             Some(is_still_missed) => !is_still_missed && share > 0.0,
             None => share >= NOTICEABLE_SHARE,
         };
-        is_explained
-            .then(|| format!("{overload}; the servers waited for up to {:.0} % of the time", 100.0 * share))
+        if !is_explained {
+            return None;
+        }
+        Some(format!("{overload}; the servers waited for up to {:.0} % of the time", 100.0 * share))
     }
 
     fn explains_latency(
@@ -163,13 +171,16 @@ impl<'f> BusyMachine<'f> {
             // Requests queue on a starved server, so each also waits for those before it.
             waited_ms = waited_ms.max(self.waiting.most_within_ms(took_ms, start_ms));
         }
-        let others = facts
-            .others_can_delay(start_ms, end_ms)
-            .then(|| format!("other processes used the machine: {}", cpu(facts, start_ms, end_ms)));
+        let others = if facts.others_can_delay(start_ms, end_ms) {
+            Some(format!("other processes used the machine: {}", cpu(facts, start_ms, end_ms)))
+        } else {
+            None
+        };
         let cause = slow_probe.or(others).or(overload)?;
-        bound
-            .holds((took_ms - waited_ms).max(0.0) / unit_ms)
-            .then(|| format!("{cause}; a request waited for up to {:.1} ms", waited_ms.min(took_ms)))
+        if !bound.holds((took_ms - waited_ms).max(0.0) / unit_ms) {
+            return None;
+        }
+        Some(format!("{cause}; a request waited for up to {:.1} ms", waited_ms.min(took_ms)))
     }
 
     /// How late the control probe was in the worst tenth of the seconds.
@@ -182,12 +193,14 @@ impl<'f> BusyMachine<'f> {
 
     fn explains_throughput(&self, bound: Bound, per_second: f64) -> Option<String> {
         let share = self.waiting.most_within_ms(RAMP_PEAK_MS, self.facts.loaded_from_ms()) / RAMP_PEAK_MS;
-        (share > 0.0 && bound.holds(per_second / (1.0 - share))).then(|| {
-            format!(
+        if share > 0.0 && bound.holds(per_second / (1.0 - share)) {
+            Some(format!(
                 "the ramp filled the machine; the servers waited for up to {:.0} % of the time",
                 100.0 * share
-            )
-        })
+            ))
+        } else {
+            None
+        }
     }
 
     /// The evidence, if waiting explains the violation.
@@ -204,7 +217,7 @@ impl<'f> BusyMachine<'f> {
                 self.waiting.share_between(from_ms - ELECTION_MS, until_ms) >= NOTICEABLE_SHARE
             }
         };
-        is_explained.then(|| overload.clone())
+        if is_explained { Some(overload.clone()) } else { None }
     }
 }
 

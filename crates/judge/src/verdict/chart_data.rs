@@ -59,7 +59,7 @@ pub(super) fn from_facts(facts: &Facts) -> ChartData {
 
 /// Without requests that were refused at once, which would make an outage look fast.
 fn latency_us(op: Request) -> Option<u64> {
-    op.has_latency(LISTED_OUTAGE_MS * 1e3).then(|| op.latency_us())
+    if op.has_latency(LISTED_OUTAGE_MS * 1e3) { Some(op.latency_us()) } else { None }
 }
 
 fn series(facts: &Facts, load: &LoadOps) -> Series {
@@ -76,7 +76,11 @@ fn curves(facts: &Facts, load: &LoadOps) -> Vec<PercentileCurve> {
                 PERCENTILES.map(|percentile| (percentile, latencies.quantile_us(percentile / 100.0)));
             let name = load.name.clone();
             let phase = span.phase.name().into();
-            (latencies.count() > 0).then(|| PercentileCurve { name, phase, points: points.to_vec() })
+            if latencies.count() > 0 {
+                Some(PercentileCurve { name, phase, points: points.to_vec() })
+            } else {
+                None
+            }
         })
         .collect()
 }

@@ -54,14 +54,16 @@ pub(super) fn shut_out(facts: &Facts) -> Vec<String> {
         let first = later.next()?;
         let admitted = later.filter(|op| (op.status.is_some() || op.is_ok()) && !op.is_refused_by_quota());
         let admitted = admitted.take(ADMITTED_MIN).count();
-        (admitted < ADMITTED_MIN).then(|| {
-            format!(
+        if admitted < ADMITTED_MIN {
+            Some(format!(
                 "from {:.1} s on, a quota refused {refused} requests of {} and admitted {admitted}: raise \
                  the quota, or lower the rate of the load",
                 first.due_ms() / 1e3,
                 load.name
-            )
-        })
+            ))
+        } else {
+            None
+        }
     });
     reasons.collect()
 }
@@ -86,5 +88,5 @@ pub(super) fn explains_miss(facts: &Facts, promise: &Promise, row: &ObjectiveRow
         requests.has(|op| op.cut_off == Some(CutOff::AllInUse) && !op.is_served)
             && is_missed_without(facts, promise, is_ours, |_, _| 1.0) == Some(false)
     };
-    is_explained.then(|| "Vaultquake's limit of connections may be the reason".to_owned())
+    if is_explained { Some("Vaultquake's limit of connections may be the reason".to_owned()) } else { None }
 }

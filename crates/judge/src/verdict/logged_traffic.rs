@@ -37,8 +37,11 @@ pub(super) fn too_little(facts: &Facts) -> Option<String> {
             share.considered
         ));
     }
-    (sent < SUCCESSES_MIN as u64)
-        .then(|| format!("only {sent} requests of the audit log were sent; raise --speed"))
+    if sent < SUCCESSES_MIN as u64 {
+        Some(format!("only {sent} requests of the audit log were sent; raise --speed"))
+    } else {
+        None
+    }
 }
 
 fn percent(part: u64, whole: u64) -> f64 {

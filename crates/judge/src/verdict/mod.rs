@@ -141,7 +141,7 @@ fn result(facts: &Facts) -> RunResult {
 }
 
 fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
-    let unfinished = unfinished.filter(|_| !facts.run.journal.is_empty() && !facts.run.ended());
+    let unfinished = if !facts.run.journal.is_empty() && !facts.run.ended() { unfinished } else { None };
     let validity = run_validity::reasons(facts, unfinished);
     let busy_machine = BusyMachine::new(facts);
     let (invariants, load) = rayon::join(
@@ -239,7 +239,11 @@ fn rehearsal(facts: &Facts, verdict: Verdict) -> Option<Rehearsal> {
     });
     let lacks_one = snapshot.as_ref().is_some_and(|snapshot| snapshot.trouble.is_some());
     let go = verdict == Verdict::Pass && !lacks_one;
-    (lacks_one || !steps.is_empty()).then_some(Rehearsal { go, snapshot, steps, compared, changes })
+    if lacks_one || !steps.is_empty() {
+        Some(Rehearsal { go, snapshot, steps, compared, changes })
+    } else {
+        None
+    }
 }
 
 /// Why the harness itself failed, if it did. The run then says nothing about the server.

@@ -74,7 +74,7 @@ impl Circumstances<'_> {
         }
         if self.facts.run.info.scenario.is_unpromised(&row.id) && !is_violated {
             own_files::remove_limit(row);
-            return row.gating.then(|| Observation::new(&row.id, CheckOutcome::Undecided));
+            return if row.gating { Some(Observation::new(&row.id, CheckOutcome::Undecided)) } else { None };
         }
         row.gating |= is_violated;
         if row.gating {

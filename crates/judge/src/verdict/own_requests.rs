@@ -15,9 +15,11 @@ pub(super) fn rejected(facts: &Facts) -> Vec<String> {
         let counts = facts.of_load(load).counts_within(steady.start_ms, steady.end_ms);
         let served = counts.all - counts.unserved;
         let all = counts.all;
-        (served * 2 < all).then(|| {
-            format!("only {served} of {all} requests of {} succeeded in the steady phase", load.name)
-        })
+        if served * 2 < all {
+            Some(format!("only {served} of {all} requests of {} succeeded in the steady phase", load.name))
+        } else {
+            None
+        }
     });
     reasons.collect()
 }
@@ -34,13 +36,16 @@ mod tests {
         let scenario = &mut run.info.scenario;
         let route = scenario.load[0].route.clone();
         for (at, name) in ["works", "refused"].into_iter().enumerate() {
-            (scenario.load[at].workload, scenario.load[at].route) = (Workload::RequestRead, route.clone());
+            scenario.load[at].workload = Workload::RequestRead;
+            scenario.load[at].route = route.clone();
             let options = LoadOptions { load: at, name: Some(name.into()), ..LoadOptions::default() };
             scenario.deployment.load.push(options);
         }
         assert_eq!(rejected(&Facts::of(&run)), [""; 0]);
         for op in run.history.iter_mut().filter(|op| op.load == Some(1)) {
-            (op.outcome, op.error, op.status) = (Outcome::Failed, Some(ErrorKind::Status), Some(403));
+            op.outcome = Outcome::Failed;
+            op.error = Some(ErrorKind::Status);
+            op.status = Some(403);
         }
         let facts = Facts::of(&run);
         let reasons = rejected(&facts);

@@ -47,5 +47,5 @@ fn least_recovery_ms(facts: &Facts) -> Option<f64> {
         before == SUCCESSES_MIN && served < SUCCESSES_MIN && after.unserved as usize >= served + SUCCESSES_MIN
     };
     let loaded_ms = facts.load_end_ms.min(facts.watched_until_ms()) - over_ms;
-    (loaded_ms >= within_ms && (is_unserved(true) || is_unserved(false))).then_some(loaded_ms)
+    if loaded_ms >= within_ms && (is_unserved(true) || is_unserved(false)) { Some(loaded_ms) } else { None }
 }

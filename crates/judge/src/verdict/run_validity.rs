@@ -192,8 +192,11 @@ pub fn faults_left_out(facts: &Facts) -> Option<String> {
     let scenario = &facts.run.info.scenario;
     let begun = facts.faults.len();
     let drawn = scenario.timeline.len();
-    (scenario.stretched_to().is_some() && facts.run.ended() && begun < drawn)
-        .then(|| format!("only {begun} of {drawn} drawn faults had begun when the run ended"))
+    if scenario.stretched_to().is_some() && facts.run.ended() && begun < drawn {
+        Some(format!("only {begun} of {drawn} drawn faults had begun when the run ended"))
+    } else {
+        None
+    }
 }
 
 fn why_invalid(fault: &FaultFact) -> Option<String> {
@@ -208,10 +211,10 @@ fn why_invalid(fault: &FaultFact) -> Option<String> {
         let but = if fault.healed.is_some() { " without a forced restart" } else { "" };
         return Some(format!("fault {id} ({kind} {target}) could not be healed{but}: {reason}"));
     }
-    fault
-        .over_ms()
-        .is_none()
-        .then(|| format!("there is no evidence that fault {id} ({kind} {target}) was healed"))
+    if fault.over_ms().is_some() {
+        return None;
+    }
+    Some(format!("there is no evidence that fault {id} ({kind} {target}) was healed"))
 }
 
 /// Checks the health before the first fault, the recovery after the last one, and the number of operations

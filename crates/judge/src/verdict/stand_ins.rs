@@ -31,12 +31,13 @@ pub fn doubts(info: &RunInfo) -> Vec<String> {
 fn failed_file(info: &RunInfo) -> Option<String> {
     let deployment = &info.scenario.deployment;
     let Placement::Rewritten(why) = &deployment.hosts.placement else { return None };
-    deployment.twin.as_ref()?.has_failed_file.then(|| {
-        format!(
-            "only rewritten files ran, because {}. If yours work in production, state `rewrite: true` in vaultquake.yaml",
-            why.trim_end_matches('.')
-        )
-    })
+    if !deployment.twin.as_ref()?.has_failed_file {
+        return None;
+    }
+    Some(format!(
+        "only rewritten files ran, because {}. If yours work in production, state `rewrite: true` in vaultquake.yaml",
+        why.trim_end_matches('.')
+    ))
 }
 
 #[cfg(test)]
@@ -48,7 +49,8 @@ mod tests {
     fn verdict(config: ServerConfig, from: &str, to: &str) -> (Verdict, String) {
         let openbao = |version: &str| Server { product: "openbao".into(), version: version.into() };
         let mut run = steady_run().build();
-        (run.info.server, run.info.upgraded_to) = (openbao(from), Some(openbao(to)));
+        run.info.server = openbao(from);
+        run.info.upgraded_to = Some(openbao(to));
         run.info.scenario.deployment.config = Some(config);
         let result = judge(&run);
         (result.verdict, result.reasons.join("; "))

@@ -377,7 +377,8 @@ fn a_correct_denial_counts_as_served_in_the_charts() {
     let mut run = passing();
     let second = |op: &&mut Operation| op.op == Workload::Kv2Write && op.due_us / 1_000_000 == 5;
     for op in run.history.iter_mut().filter(second) {
-        (op.outcome, op.error) = (Outcome::Failed, Some(ErrorKind::Denied));
+        op.outcome = Outcome::Failed;
+        op.error = Some(ErrorKind::Denied);
     }
     let errors = |run: &SavedRun| picture(run).errors.len();
     let fifth = picture(&run).series[1].seconds[5].clone();

@@ -27,7 +27,8 @@ fn status(status: u16) -> impl Fn(&mut Operation) {
 
 fn cut_off(reason: CutOff) -> impl Fn(&mut Operation) {
     move |op| {
-        (op.outcome, op.error) = (Outcome::Failed, Some(ErrorKind::ConnectTimeout));
+        op.outcome = Outcome::Failed;
+        op.error = Some(ErrorKind::ConnectTimeout);
         op.subject = Some(reason.name().into());
     }
 }

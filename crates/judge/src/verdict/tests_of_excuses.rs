@@ -148,7 +148,7 @@ fn a_busy_machine_excuses_an_action_that_timed_out_and_never_a_wrong_answer() {
             attempts: 1,
             sent_ms: 13e3,
             status,
-            unanswered: status.is_none().then(|| "timed out".to_owned()),
+            unanswered: if status.is_none() { Some("timed out".to_owned()) } else { None },
             ..ActionEnded::default()
         };
         let mut run = steady_run().event(13.1e3, Event::ActionEnded(Box::new(ended))).build();

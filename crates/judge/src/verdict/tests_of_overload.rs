@@ -89,7 +89,8 @@ fn no_overload_excuses_a_lost_write() {
         let mut run = with_cpu(slow_failover(), |_| used);
         for entry in &mut run.journal {
             if let Event::ReadBack { current, versions, .. } = &mut entry.event {
-                (*current, *versions) = (None, Vec::new());
+                *current = None;
+                *versions = Vec::new();
             }
         }
         check(&run, Verdict::Fail, &[]);

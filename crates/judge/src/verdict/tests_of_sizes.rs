@@ -57,12 +57,22 @@ fn plant(rng: &mut ChaCha12Rng, history: &mut Vec<Operation>) {
     let other = &alike[rng.random_range(0..alike.len())];
     let op = &mut history[place];
     match rng.random_range(0..9) {
-        0..3 if op.op.reads_a_secret() => (op.version, op.digest) = (other.version, other.digest.clone()),
+        0..3 if op.op.reads_a_secret() => {
+            op.version = other.version;
+            op.digest = other.digest.clone();
+        }
         3 if op.op.reads_a_secret() => op.digest.clone_from(&other.digest),
         0..4 => op.version = op.version.and(other.version),
-        4 => (op.outcome, op.error, op.version) = (Outcome::Failed, Some(ErrorKind::NotFound), None),
+        4 => {
+            op.outcome = Outcome::Failed;
+            op.error = Some(ErrorKind::NotFound);
+            op.version = None;
+        }
         5 => op.expected = op.expected.and(other.version),
-        6 => (op.sent_us, op.done_us) = (other.sent_us, other.done_us),
+        6 => {
+            op.sent_us = other.sent_us;
+            op.done_us = other.done_us;
+        }
         7 => op.request.clone_from(&other.request),
         _ => drop(history.remove(place)),
     }

@@ -43,7 +43,11 @@ impl<'s> Server<'s> {
                 let mut parts = address.host.split('.');
                 let service = named(services.iter().copied(), parts.next()?)?;
                 let is_here = parts.next().is_none_or(|namespace| namespace == self.namespace());
-                is_here.then(|| Client { object: object.clone(), container, variable, address, service })
+                if is_here {
+                    Some(Client { object: object.clone(), container, variable, address, service })
+                } else {
+                    None
+                }
             }));
         }
         clients
@@ -78,7 +82,7 @@ impl<'s> Server<'s> {
             "address" => flags.get(at + 1).map(String::as_str),
             other => other.strip_prefix("address="),
         });
-        let default = self.lacks_variable("ADDR").then_some("https://127.0.0.1:8200");
+        let default = if self.lacks_variable("ADDR") { Some("https://127.0.0.1:8200") } else { None };
         let address = by_flag
             .or(self.process.variable("ADDR"))
             .or(default)

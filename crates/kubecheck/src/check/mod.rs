@@ -62,7 +62,7 @@ fn parent_keys(installation: &Installation) -> Option<String> {
     let template = installation.resources.origin("StatefulSet", installation.name())?.template.as_ref()?;
     let names: Vec<&str> =
         template.split("/charts/").skip(1).filter_map(|rest| rest.split('/').next()).collect();
-    (!names.is_empty()).then(|| names.join("."))
+    if names.is_empty() { None } else { Some(names.join(".")) }
 }
 
 #[cfg(test)]

@@ -80,7 +80,13 @@ impl Risk {
                 shown_by: match code {
                     Code::LivenessTooTight => Some(Event::LeaderHung),
                     Code::CertificateNotReloaded => Some(Event::CertificateEnds),
-                    _ => is_shown.then_some(Event::NodeSealed),
+                    _ => {
+                        if is_shown {
+                            Some(Event::NodeSealed)
+                        } else {
+                            None
+                        }
+                    }
                 },
                 ..Finding::of_harm(code, harm, what).advising(advice)
             },

@@ -148,7 +148,11 @@ impl<'s> Server<'s> {
         let is_automatic = |seal: &Stanza| !seal.is("shamir") && seal.is_on("disabled") != Some(true);
         let has_seal = self.config.all("seal").any(is_automatic)
             || self.process.variable("SEAL_TYPE").is_some_and(|kind| kind != "shamir" && !is_hidden(kind));
-        (has_seal || self.is_config_complete() && self.lacks_variable("SEAL_TYPE")).then_some(has_seal)
+        if has_seal || self.is_config_complete() && self.lacks_variable("SEAL_TYPE") {
+            Some(has_seal)
+        } else {
+            None
+        }
     }
 
     /// The listeners that are or may be on this port. One whose address is a template may be on any.
@@ -162,7 +166,7 @@ impl<'s> Server<'s> {
     pub fn has_tls_on(&self, port: u16) -> Option<bool> {
         let mut disabled = self.listeners_on(port).into_iter().map(|listener| listener.is_on("tls_disable"));
         let first = disabled.next()??;
-        disabled.all(|other| other == Some(first)).then_some(!first)
+        if disabled.all(|other| other == Some(first)) { Some(!first) } else { None }
     }
 
     /// Whether the chart is in its mode `ha`, and not `standalone`.

@@ -134,7 +134,7 @@ impl PodWatch {
                     .for_each(|reason| self.report(PodStatus::Pending { reason })),
             }
         }
-        let sidecar = container(&pod, SIDECAR).filter(|_| self.keeps_running && !has_exited);
+        let sidecar = if self.keeps_running && !has_exited { container(&pod, SIDECAR) } else { None };
         if let Some((sidecar, end)) = sidecar.and_then(|sidecar| Some((sidecar, last_end(sidecar)?))) {
             let runs_again = sidecar.state.as_ref().is_some_and(|state| state.running.is_some());
             // The exit counts without its log too.

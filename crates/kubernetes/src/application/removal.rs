@@ -49,7 +49,8 @@ pub async fn remove_pod(api: &KubeApi, name: &str) -> Result<(), KubeError> {
         // Its node may be lost.
         let is_late = began.elapsed() > GONE_WITHIN;
         if is_late || pod.metadata.deletion_timestamp.is_none() {
-            let params = DeleteParams { grace_period_seconds: is_late.then_some(0), ..only(&pod) };
+            let params =
+                DeleteParams { grace_period_seconds: if is_late { Some(0) } else { None }, ..only(&pod) };
             pods.delete_with(name, &params).await?;
         }
         if is_late {

@@ -13,7 +13,7 @@ fn data_claim<'p>(pod: &'p Pod, server: &Container) -> Result<&'p str, &'static 
     let own_claim = |mount: &VolumeMount| {
         let volume = items(&pod.spec.as_ref()?.volumes).iter().find(|volume| volume.name == mount.name)?;
         let claim = volume.persistent_volume_claim.as_ref()?.claim_name.as_str();
-        claim.ends_with(&format!("-{}", name(pod))).then_some(claim)
+        if claim.ends_with(&format!("-{}", name(pod))) { Some(claim) } else { None }
     };
     const NONE: &str = "its server keeps its data on no volume of its own";
     let mounts = items(&server.volume_mounts).iter();

@@ -181,7 +181,7 @@ mod tests {
     /// `controller` is empty for a bare pod.
     fn pod(name: &str, controller: &str, has_emptydir: bool) -> Pod {
         let owner = json!({ "kind": controller, "uid": format!("uid-of-{controller}"), "controller": !controller.is_empty() });
-        let volumes = has_emptydir.then(|| json!([{ "name": "home", "emptyDir": {} }]));
+        let volumes = if has_emptydir { Some(json!([{ "name": "home", "emptyDir": {} }])) } else { None };
         let about = json!({ "name": name, "namespace": "shop", "ownerReferences": [owner] });
         serde_json::from_value(json!({ "metadata": about, "spec": { "volumes": volumes } })).unwrap()
     }

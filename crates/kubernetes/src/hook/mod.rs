@@ -225,7 +225,7 @@ async fn kill(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
     let signalled = signal(api, pod_name, "KILL").await;
     let seen = watch(async || {
         let now = pod(api, pod_name).await.ok()?;
-        (restarts(&now) > count).then(|| (restarts(&now), uid(&now) == uid(&before)))
+        if restarts(&now) > count { Some((restarts(&now), uid(&now) == uid(&before))) } else { None }
     });
     // The command may only have ended with its time, because nobody reports the end of its container.
     let left = SEEN_WITHIN.saturating_sub(began.elapsed());
@@ -246,7 +246,7 @@ async fn replaced(api: &KubeApi, pod_name: &str, old: &str, within: Duration) ->
     let began = Instant::now();
     let next = watch_for(within, async || {
         let now = pod(api, pod_name).await.ok()?;
-        (uid(&now) != old).then(|| uid(&now).to_owned())
+        if uid(&now) != old { Some(uid(&now).to_owned()) } else { None }
     });
     match next.await {
         Some(next) => {
@@ -283,7 +283,7 @@ async fn start(api: &KubeApi, pod_name: &str) -> Result<String, KubeError> {
         let state = status_of(&pod)?.state.as_ref()?;
         let waits = state.waiting.as_ref().is_some_and(|it| it.reason.as_deref() == Some("CrashLoopBackOff"));
         let runs = state.running.is_some() && pod.metadata.deletion_timestamp.is_none();
-        (waits || runs).then(|| (waits, uid(&pod).to_owned()))
+        if waits || runs { Some((waits, uid(&pod).to_owned())) } else { None }
     });
     match seen.await {
         Some((false, uid)) => Ok(format!("pod {uid} runs")),

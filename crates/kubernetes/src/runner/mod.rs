@@ -298,7 +298,7 @@ impl Runner {
         // Large files are a third as large when compressed, and the way to the pod may be long.
         let is_packed = content.len() > PACKED_FROM_BYTES
             && self.shell("echo | gzip | gzip -dc", None, SAYS_WITHIN).await.is_ok();
-        let packed = is_packed.then(|| compress(content));
+        let packed = if is_packed { Some(compress(content)) } else { None };
         let (sent, unpack) = match &packed {
             Some(packed) => (packed.as_slice(), "| gzip -dc "),
             None => (content, ""),

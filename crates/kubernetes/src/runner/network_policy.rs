@@ -22,7 +22,9 @@ pub async fn advice(
     let slice = api.in_namespace::<EndpointSlice>("default").get("kubernetes").await.ok();
     let mut api_servers = slice.as_ref().map(addresses_in).unwrap_or_default();
     // Some network plugins judge a packet before the address of the service is replaced.
-    api_servers.extend(service.filter(|_| !api_servers.is_empty()));
+    if !api_servers.is_empty() {
+        api_servers.extend(service);
+    }
     advice_for(present.as_deref(), &api_servers, context, servers, runner)
 }
 

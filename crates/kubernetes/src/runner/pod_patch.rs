@@ -88,7 +88,7 @@ fn merge(target: &mut Value, field: &str, patch: &Value) -> Result<()> {
         }
         (Value::Array(changes), Some(key)) => {
             let replace = json!({ DIRECTIVE: "replace" });
-            let kept = target.as_array().filter(|_| !changes.contains(&replace));
+            let kept = if changes.contains(&replace) { None } else { target.as_array() };
             let mut items = kept.cloned().unwrap_or_default();
             for change in changes.iter().filter(|change| **change != replace) {
                 let id = change.get(key).ok_or_else(|| format!("every item of `{field}` needs `{key}`"))?;

@@ -51,7 +51,11 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
             ));
         }
         let waiting = state.waiting.as_ref()?;
-        HOPELESS.contains(&waiting.reason.as_deref()?).then(|| phrase(&waiting.reason, &waiting.message))
+        if HOPELESS.contains(&waiting.reason.as_deref()?) {
+            Some(phrase(&waiting.reason, &waiting.message))
+        } else {
+            None
+        }
     };
     // The kubelet has refused or evicted it.
     if status.phase.as_deref() == Some("Failed") && status.reason.is_some() {

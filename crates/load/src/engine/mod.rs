@@ -293,7 +293,7 @@ impl LoadEngine {
             service: service(load, &plan.services),
             connections: load.connections,
             work: request.unwrap_or_else(|| works.of_load(load)),
-            meter: is_ramp.then(|| StageMeter::new(plan.ramp_objective_us)),
+            meter: if is_ramp { Some(StageMeter::new(plan.ramp_objective_us)) } else { None },
             limits: limited.map(|_| ConnectionLimit::new(load.rate.highest())).collect(),
         })
     }
@@ -399,7 +399,7 @@ impl LoadEngine {
             }
             // The upper half of the draw does not influence the choice of the key.
             let number = ((draw >> 32) % CLIENTS) as u16;
-            let arrived = arrived.filter(|_| dialogue.is_none() && done.status.is_some());
+            let arrived = if dialogue.is_none() && done.status.is_some() { arrived } else { None };
             let operation = Operation {
                 done_us: self.us(arrived.map_or_else(Instant::now, |arrived| arrived.max(sent))),
                 load: Some(lane.index),
@@ -413,7 +413,9 @@ impl LoadEngine {
             self.journal.write(Event::HarnessError { reason });
         }
         self.in_flight.fetch_sub(1, Ordering::Relaxed);
-        if let Some((token, client)) = issued.zip(client).filter(|_| self.long_run.get().is_some()) {
+        if self.long_run.get().is_some()
+            && let Some((token, client)) = issued.zip(client)
+        {
             // A token that cannot be revoked expires. Boxed, so that the task of every other request stays
             // small.
             let _ = Box::pin(client.post("auth/token/revoke-self", Some(&token), "{}", DEADLINE)).await;
@@ -441,7 +443,7 @@ impl LoadEngine {
             done_us: self.us(Instant::now()),
             outcome: done.outcome,
             error: done.error,
-            status: done.status.filter(|_| done.error.is_some()),
+            status: if done.error.is_some() { done.status } else { None },
             key: done.key,
             version: done.version,
             digest: done.digest,

@@ -28,7 +28,8 @@ impl Pause {
             self.sent_since += 1;
             if self.sent_since == REQUESTS_PER_READ || end > self.read_at + UNREAD_MAX {
                 tokio::task::yield_now().await;
-                (self.read_at, self.sent_since) = (Instant::now(), 0);
+                self.read_at = Instant::now();
+                self.sent_since = 0;
             } else {
                 yield_without_reading().await;
             }
@@ -39,7 +40,8 @@ impl Pause {
             }
         }
         self.timer.wait(left()).await?;
-        (self.read_at, self.sent_since) = (Instant::now(), 0);
+        self.read_at = Instant::now();
+        self.sent_since = 0;
         Ok(())
     }
 }

@@ -62,7 +62,7 @@ impl Ticker {
             if due.stage != stages[index] {
                 let has_rested = std::mem::take(&mut resting[index]);
                 // Before the first stage there was only the lead-in.
-                let measured = lane.meter.as_ref().filter(|_| due.stage > 1 && !has_rested);
+                let measured = if due.stage > 1 && !has_rested { lane.meter.as_ref() } else { None };
                 match measured.map_or(Next::AsPlanned, |meter| meter.close(self.engine.in_flight())) {
                     Next::AsPlanned => self.begin_stage(lane, due.rate),
                     Next::Closely(rates) => {
@@ -72,7 +72,8 @@ impl Ticker {
                         schedule.go_on_with(&rates);
                         schedule.stretch(STRETCH);
                         schedule.rest(REST);
-                        (heads[index], resting[index]) = (schedule.next(), true);
+                        heads[index] = schedule.next();
+                        resting[index] = true;
                         continue;
                     }
                     Next::End(reason) => {

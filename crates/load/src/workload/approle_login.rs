@@ -40,7 +40,7 @@ impl WorkloadDriver for ApproleLogin {
                 let role = metadata.and_then(|metadata| metadata.role_name);
                 let is_foreign =
                     role.is_some_and(|role| *self.roles[number].get_or_init(|| role.clone()) != role);
-                let foreign = is_foreign.then_some(ForeignContent::Role);
+                let foreign = if is_foreign { Some(ForeignContent::Role) } else { None };
                 OperationResult { token: Some(client_token), foreign, ..done }
             }
         });

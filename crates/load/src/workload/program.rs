@@ -223,7 +223,8 @@ impl WorkloadDriver for ProgramWork {
             &how,
             &output,
         );
-        let foreign = self.printed_foreign_value(&output, number).then_some(ForeignContent::Secret);
+        let foreign =
+            if self.printed_foreign_value(&output, number) { Some(ForeignContent::Secret) } else { None };
         Some(OperationResult { subject, foreign, ..done })
     }
 }

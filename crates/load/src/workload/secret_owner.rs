@@ -14,7 +14,7 @@ pub fn api_key(key: u32) -> String {
 pub fn foreign_secret(response: &RawResponse, key: u32) -> Option<ForeignContent> {
     let body: Value = serde_json::from_slice(&response.body).ok()?;
     let found = body.pointer("/data/data/api_key").or_else(|| body.pointer("/data/api_key"))?;
-    (*found != api_key(key)).then_some(ForeignContent::Secret)
+    if *found != api_key(key) { Some(ForeignContent::Secret) } else { None }
 }
 
 #[cfg(test)]

@@ -47,8 +47,11 @@ impl Transit {
             Err(failure) => (of_failure(failure), None),
             Ok(response) => {
                 let done = of_status(&response);
-                let body =
-                    done.error.is_none().then(|| serde_json::from_slice::<Body<T>>(&response.body).ok());
+                let body = if done.error.is_none() {
+                    Some(serde_json::from_slice::<Body<T>>(&response.body).ok())
+                } else {
+                    None
+                };
                 (done, body.flatten().map(|body| body.data))
             }
         }

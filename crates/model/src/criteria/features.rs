@@ -108,7 +108,7 @@ pub(super) fn changes_leader(step: &Step, nodes: Option<usize>) -> bool {
 
 /// Whether the fault leaves some nodes without a majority, and the others with one.
 pub(super) fn divides(step: &Step) -> bool {
-    let cut = step.link.as_ref().filter(|_| cuts_off(step));
+    let cut = if cuts_off(step) { step.link.as_ref() } else { None };
     let target = !matches!(step.target, Target::All);
     cut.is_some_and(|link| {
         target && matches!(link.shape, Shape::Group | Shape::Apart | Shape::Deaf | Shape::Mute)

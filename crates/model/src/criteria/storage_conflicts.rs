@@ -80,7 +80,11 @@ impl Action {
             | ActionKind::List { path }
             | ActionKind::Write { path, .. }
             | ActionKind::Delete { path } => {
-                path.starts_with("sys/storage/raft").then_some("the server has no such path")
+                if path.starts_with("sys/storage/raft") {
+                    Some("the server has no such path")
+                } else {
+                    None
+                }
             }
             _ => None,
         }

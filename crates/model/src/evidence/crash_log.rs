@@ -86,7 +86,8 @@ impl DefectSearch {
             return;
         }
         if line.starts_with("==> ") && line.ends_with(STARTED) {
-            (self.is_open, self.is_explained) = (false, false);
+            self.is_open = false;
+            self.is_explained = false;
             return;
         }
         // The race detector prints this line before and after each race.
@@ -102,7 +103,10 @@ impl DefectSearch {
         };
         match kind {
             // A person requested this dump.
-            Heading::Quit => (self.is_open, self.is_explained) = (false, true),
+            Heading::Quit => {
+                self.is_open = false;
+                self.is_explained = true;
+            }
             Heading::Goroutine if self.is_explained && self.is_open => self.add(line),
             Heading::Goroutine if self.is_explained => {}
             Heading::Goroutine => self.begin(DefectKind::Dump, line),
@@ -125,7 +129,8 @@ impl DefectSearch {
     fn begin(&mut self, kind: DefectKind, line: &str) {
         self.fold_last();
         self.found.push(Defect { kind, after: self.after, times: 1, lines: Vec::new() });
-        (self.is_open, self.is_explained) = (true, true);
+        self.is_open = true;
+        self.is_explained = true;
         self.add(line);
     }
 
@@ -214,7 +219,7 @@ fn heading(line: &str) -> Option<Heading> {
     // `goroutine 1 [running]:`
     let (number, state) = line.strip_prefix("goroutine ")?.split_once(' ')?;
     let is_one = number.bytes().all(|byte| byte.is_ascii_digit()) && state.starts_with('[');
-    is_one.then_some(Heading::Goroutine)
+    if is_one { Some(Heading::Goroutine) } else { None }
 }
 
 /// The time and the rest of a line of the server's logger: `2026-11-22T14:16:28.500Z [INFO]  core: …`.

@@ -93,7 +93,7 @@ impl fmt::Display for Product {
 /// The edition in a version of Vault Enterprise, such as `ent.hsm` in `1.21.1+ent.hsm`.
 pub fn enterprise_edition(version: &str) -> Option<&str> {
     let (_, edition) = version.split_once('+')?;
-    (edition.split('.').next() == Some("ent")).then_some(edition)
+    if edition.split('.').next() == Some("ent") { Some(edition) } else { None }
 }
 
 /// Whether the body of `sys/leader` is that of the active node. A server without high availability is always

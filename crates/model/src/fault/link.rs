@@ -117,7 +117,8 @@ mod tests {
 
     #[test]
     fn a_grudge_silences_only_the_way_to_the_deaf() {
-        let [n1, n2] = ["n1", "n2"].map(NodeId::new);
+        let n1 = NodeId::new("n1");
+        let n2 = NodeId::new("n2");
         let grudge = Grudge::from([(n1.clone(), BTreeSet::from([n2.clone()]))]);
         let map = LinkMap::of_grudge(&grudge, Cut::Reject);
         let n1 = Party::Node(n1);

@@ -78,7 +78,13 @@ impl Text {
     pub fn start_before(&self, in_text: u64) -> Option<Start> {
         match self.decoder {
             None => Some(Start { in_file: in_text, in_text }),
-            Some(_) => (self.start.in_text <= in_text).then_some(self.start),
+            Some(_) => {
+                if self.start.in_text <= in_text {
+                    Some(self.start)
+                } else {
+                    None
+                }
+            }
         }
     }
 
@@ -89,7 +95,9 @@ impl Text {
             self.file.get_mut().get_mut().seek(SeekFrom::Start(start.in_file))?;
             self.file.get_mut().set_limit(self.length - start.in_file);
             self.decoder.as_mut().map(Decoder::reinit).transpose()?;
-            (self.position, self.start, self.is_in_frame) = (start, start, false);
+            self.position = start;
+            self.start = start;
+            self.is_in_frame = false;
         }
         let skipped = in_text - self.position.in_text;
         io::copy(&mut self.take(skipped), &mut io::sink()).map(drop)
@@ -114,7 +122,8 @@ impl Read for Text {
             if read + written == 0 && std::mem::take(&mut self.is_in_frame) {
                 // The text so far may end with a whole line. The beginning of another one shows that more was
                 // written.
-                (room[0], written) = (b'{', 1);
+                room[0] = b'{';
+                written = 1;
             }
             self.position.in_file += read as u64;
             self.position.in_text += written as u64;

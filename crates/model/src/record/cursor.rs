@@ -94,7 +94,8 @@ impl<'l> Cursor<'l> {
                 let mut value = of_digits(first);
                 let mut count = 8;
                 while let digit @ ..10 = u64::from(*next.get(count)? ^ b'0') {
-                    (value, count) = (10 * value + digit, count + 1);
+                    value = 10 * value + digit;
+                    count += 1;
                 }
                 (value, count)
             }
@@ -121,13 +122,17 @@ impl<'l> Cursor<'l> {
     pub fn decimal(&mut self) -> Option<f64> {
         let mut digits: u64 = self.number()?;
         let mut divisor: u64 = 1;
-        self.skip(b".").then_some(())?;
+        if !self.skip(b".") {
+            return None;
+        }
         while let [digit @ b'0'..=b'9', rest @ ..] = self.0
             && digits.max(divisor) < 10u64.pow(14)
         {
-            (digits, divisor, self.0) = (10 * digits + u64::from(digit - b'0'), 10 * divisor, rest);
+            digits = 10 * digits + u64::from(digit - b'0');
+            divisor *= 10;
+            self.0 = rest;
         }
-        (divisor > 1).then(|| digits as f64 / divisor as f64)
+        if divisor > 1 { Some(digits as f64 / divisor as f64) } else { None }
     }
 
     /// Text of ASCII characters, none of them escaped or a control character, and its closing quote.

@@ -116,7 +116,7 @@ fn as_written<'l>(rest: &mut Cursor<'l>) -> Option<OperationRef<'l>> {
         ttl_s: field!(rest, optional br#","ttl_s":"#, number),
         runner: field!(rest, optional br#","runner":"#, number),
     };
-    rest.skip(b"}\n").then_some(operation)
+    if rest.skip(b"}\n") { Some(operation) } else { None }
 }
 
 #[cfg(test)]

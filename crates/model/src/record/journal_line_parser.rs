@@ -30,7 +30,7 @@ fn poll(rest: &mut Cursor) -> Option<Entry> {
         }
         _ => return None,
     };
-    rest.skip(b"}\n").then_some(Entry { t_ms, event })
+    if rest.skip(b"}\n") { Some(Entry { t_ms, event }) } else { None }
 }
 
 #[cfg(test)]

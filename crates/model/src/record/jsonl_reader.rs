@@ -176,9 +176,16 @@ impl LineFile {
             Some(error) => {
                 Some(ReadProblem::Damage(format!("{name}: nothing can be read after line {lines} ({error})")))
             }
-            None => (!rest.is_empty()).then(|| ReadProblem::LastLineCutOff { file: name.to_string() }),
+            None => {
+                if rest.is_empty() {
+                    None
+                } else {
+                    Some(ReadProblem::LastLineCutOff { file: name.to_string() })
+                }
+            }
         };
-        let more = (unlisted > 0).then(|| format!("{name}: {unlisted} more lines cannot be read"));
+        let more =
+            if unlisted > 0 { Some(format!("{name}: {unlisted} more lines cannot be read")) } else { None };
         end.into_iter().chain(broken.into_iter().chain(more).map(ReadProblem::Damage)).collect()
     }
 }
@@ -222,7 +229,11 @@ impl Unread<'_> {
         }
         buffer[length..filled].clone_into(rest);
         self.number += 1;
-        (length > 0).then_some((self.number - 1, Block { start, in_text, length, lines_before: 0 }))
+        if length > 0 {
+            Some((self.number - 1, Block { start, in_text, length, lines_before: 0 }))
+        } else {
+            None
+        }
     }
 }
 

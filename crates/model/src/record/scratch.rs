@@ -59,9 +59,11 @@ impl Scratch {
     /// The disk does not return what was written.
     pub fn read(&self, place: &Range<u64>, bytes: &mut Vec<u8>) {
         bytes.resize((place.end - place.start) as usize, 0);
-        match self.file.as_ref().filter(|_| place.start < self.in_file) {
-            Some(file) => file.read_exact_at(bytes, place.start).expect("the temporary file can be read"),
-            None => {
+        match &self.file {
+            Some(file) if place.start < self.in_file => {
+                file.read_exact_at(bytes, place.start).expect("the temporary file can be read")
+            }
+            _ => {
                 let start = (place.start - self.in_file) as usize;
                 let length = bytes.len();
                 bytes.copy_from_slice(&self.rest[start..start + length]);

@@ -103,7 +103,7 @@ impl CaseResult {
     pub fn standing(&self) -> CaseStatus {
         // An inherited entry makes no claim about this version, so it cannot be out of date.
         let differs = matches!(self.outcome, CaseOutcome::Differs { .. });
-        let expected = self.expected.as_ref().filter(|_| differs || self.inherited_from().is_none());
+        let expected = if differs || self.inherited_from().is_none() { self.expected.as_ref() } else { None };
         match (&self.outcome, expected) {
             (CaseOutcome::Conforms, None) => CaseStatus::Conforms,
             (CaseOutcome::Differs { .. }, Some(_)) => CaseStatus::KnownDivergence,

@@ -15,7 +15,7 @@ impl ErrorBudget {
 
     /// How many events of this cost fit into a month. `None` if they cost nothing.
     pub fn allows(self, cost_s: f64) -> Option<f64> {
-        (cost_s > 0.0).then(|| self.month_s() / cost_s)
+        if cost_s > 0.0 { Some(self.month_s() / cost_s) } else { None }
     }
 
     /// The availability of a month that loses so many seconds.

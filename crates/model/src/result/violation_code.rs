@@ -395,7 +395,7 @@ impl Violation {
 
     pub fn standing_for(count: u64) -> Option<Self> {
         let summary = format!("{count} more violations");
-        (count > 0).then(|| Self { summary, stands_for: count as usize, ..Self::default() })
+        if count > 0 { Some(Self { summary, stands_for: count as usize, ..Self::default() }) } else { None }
     }
 
     pub fn code(&self) -> Option<&str> {

@@ -100,7 +100,11 @@ impl BalancerKind {
         self.file()?.0.text.lines().find_map(|line| {
             match line.split('#').next()?.split_whitespace().collect::<Vec<_>>()[..] {
                 ["stats", "socket", address, ref options @ ..] => {
-                    options.windows(2).any(|pair| pair == ["level", "admin"]).then_some(address)
+                    if options.windows(2).any(|pair| pair == ["level", "admin"]) {
+                        Some(address)
+                    } else {
+                        None
+                    }
                 }
                 _ => None,
             }

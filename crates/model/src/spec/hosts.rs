@@ -26,7 +26,7 @@ impl NodeHosts {
 
     /// All nodes share one token.
     pub fn seal_token(&self) -> Option<SealToken> {
-        self.listed.iter().find_map(|host| host.supervisor.seal_token).filter(|_| self.are_used())
+        if self.are_used() { self.listed.iter().find_map(|host| host.supervisor.seal_token) } else { None }
     }
 
     pub fn has_next_config(&self) -> bool {

@@ -49,6 +49,6 @@ impl Autopilot {
     pub fn words(&self) -> Option<String> {
         let word = |(name, value)| format!("{name}: {value}").replace('"', "");
         let words: Vec<String> = self.options().into_iter().map(word).collect();
-        (!words.is_empty()).then(|| words.join(", "))
+        if words.is_empty() { None } else { Some(words.join(", ")) }
     }
 }

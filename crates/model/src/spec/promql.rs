@@ -31,7 +31,8 @@ pub fn prometheus_duration(text: &str) -> Result<Span, QuantityError> {
         if let Some((count, after)) = rest.split_once(unit)
             && let Ok(count) = count.parse::<u16>()
         {
-            (rest, days) = (after, days + u64::from(count) * length);
+            rest = after;
+            days += u64::from(count) * length;
         }
     }
     let is_done = rest == "0" || (rest.is_empty() && !text.trim().is_empty());

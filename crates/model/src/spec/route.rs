@@ -44,7 +44,7 @@ impl Route {
             (1..=64).contains(&id.len()) && !id.starts_with(['.', '-']) && id.chars().all(is_allowed)
         });
         let is_known = is_node || is_service || ["leader", "any", "standby", "healthy"].contains(&word);
-        is_known.then(|| Route::from(word))
+        if is_known { Some(Route::from(word)) } else { None }
     }
 
     /// Whether all requests go to one node at a time.

@@ -178,7 +178,8 @@ impl Scenario {
         let Deployment { unseal_takes, twin, config, client_path, .. } = &self.deployment;
         let of_twin = twin.as_ref().and_then(|twin| twin.unseal_takes).filter(|time| !time.0.is_zero());
         let is_noticed = !client_path.balancers.is_empty() || self.blueprint.nodes < 3;
-        let assumed = (self.replaces_versions() && config.is_some() && is_noticed).then_some(ASSUMED);
+        let assumed =
+            if self.replaces_versions() && config.is_some() && is_noticed { Some(ASSUMED) } else { None };
         unseal_takes.or(of_twin).or(assumed).unwrap_or_default()
     }
 

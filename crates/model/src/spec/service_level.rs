@@ -118,7 +118,7 @@ fn percentile(text: &str) -> Option<f64> {
     let text = with_point.as_deref().unwrap_or(text);
     let number: f64 = text.parse().ok()?;
     let is_plain = text.len() <= CHARS_MAX && number.to_string() == text;
-    (is_plain && number > 0.0 && number < 100.0).then_some(number)
+    if is_plain && number > 0.0 && number < 100.0 { Some(number) } else { None }
 }
 
 impl fmt::Display for ServiceLevel {

@@ -81,11 +81,12 @@ impl RestartPolicy {
         let mut count = 0;
         for start in starts.iter().copied().chain([now + delay]) {
             if count == 0 || self.within.is_some_and(|period| start > began + period.0) {
-                (began, count) = (start, 0);
+                began = start;
+                count = 0;
             }
             count += 1;
         }
-        self.starts.is_none_or(|most| count <= most).then_some(delay)
+        if self.starts.is_none_or(|most| count <= most) { Some(delay) } else { None }
     }
 }
 

@@ -248,7 +248,13 @@ impl Workload {
             (Workload::Kv2Write, 1) => Some(Workload::Kv1Write),
             (Workload::Kv1Read, 2) => Some(Workload::Kv2Read),
             (Workload::Kv1Write, 2) => Some(Workload::Kv2Write),
-            _ => self.kv_version().is_none_or(|needed| needed == version).then_some(self),
+            _ => {
+                if self.kv_version().is_none_or(|needed| needed == version) {
+                    Some(self)
+                } else {
+                    None
+                }
+            }
         }
     }
 

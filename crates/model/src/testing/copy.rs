@@ -91,7 +91,7 @@ fn step(stage: CopyStage, node: &str, led: bool, from: &CopyServer, to: &CopySer
         back_ms: Some(2_100.0),
         active_ms: Some(if led { 1_480.0 } else { 0.0 }),
         outage_ms: Some(if led { 1_520.0 } else { 90.0 }),
-        outage_of: led.then(|| "writes".to_owned()),
+        outage_of: if led { Some("writes".to_owned()) } else { None },
         memory_bytes: Some(412 << 20),
         last_words: Vec::new(),
     }

@@ -29,7 +29,8 @@ pub fn without_choice_of_proof(mut result: RunResult) -> RunResult {
         for violation in &mut row.violations {
             let key =
                 violation.summary.split("key ").nth(1).and_then(|rest| rest.split([' ', ':', ',']).next());
-            (violation.summary, violation.evidence) = (key.unwrap_or_default().to_owned(), Vec::new());
+            violation.summary = key.unwrap_or_default().to_owned();
+            violation.evidence = Vec::new();
         }
     }
     result

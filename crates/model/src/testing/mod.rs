@@ -179,7 +179,7 @@ impl RunBuilder {
         strain: Option<ResourceFault>,
     ) -> Self {
         let target = Target::from(target);
-        let heal_after = (!kind.is_one_shot()).then(|| Span::from_secs(15));
+        let heal_after = if kind.is_one_shot() { None } else { Some(Span::from_secs(15)) };
         let step = Step {
             link: link.clone(),
             strain,
@@ -278,7 +278,7 @@ impl RunBuilder {
         let id = self.run.history.len() as u64;
         let ok = got.outcome == Outcome::Ok;
         let writes = op.stores_a_version();
-        let key = op.has_key().then_some((id % KEYS) as u32);
+        let key = if op.has_key() { Some((id % KEYS) as u32) } else { None };
         let digest = format!("{id:016x}");
         let mut version = None;
         if let (true, true, Some(key)) = (ok, writes, key) {
@@ -300,10 +300,10 @@ impl RunBuilder {
             done_us: us(due_ms + got.latency_ms),
             outcome: got.outcome,
             error: got.error,
-            status: ok.then_some(200),
+            status: if ok { Some(200) } else { None },
             key,
             version,
-            digest: writes.then_some(digest),
+            digest: if writes { Some(digest) } else { None },
             expected: None,
             index: version.map(|_| self.index),
             subject: None,

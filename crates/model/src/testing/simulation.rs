@@ -245,11 +245,11 @@ impl<F: FnMut(Record)> Cluster<F> {
             outcome,
             error,
             status: None,
-            key: op.has_key().then(|| self.below(self.plan.keys.into()) as u32),
+            key: if op.has_key() { Some(self.below(self.plan.keys.into()) as u32) } else { None },
             version: None,
             digest: None,
             expected: None,
-            index: (!is_down).then_some(moment_us / 2_000),
+            index: if is_down { None } else { Some(moment_us / 2_000) },
             subject: None,
             request: None,
             ttl_s: None,
@@ -274,25 +274,30 @@ impl<F: FnMut(Record)> Cluster<F> {
         let value = self.below(u64::MAX);
         let newest = self.stored[key].back().map_or(0, |newest| newest.0);
         op.digest = Some(digest(value));
-        op.expected =
-            (op.op == Workload::Kv2Cas).then(|| newest.saturating_sub(self.below(4).saturating_sub(1)));
+        op.expected = if op.op == Workload::Kv2Cas {
+            Some(newest.saturating_sub(self.below(4).saturating_sub(1)))
+        } else {
+            None
+        };
         let fits = op.expected.is_none_or(|expected| expected == newest);
         if fits && (op.is_ok() || op.outcome == Outcome::Unknown && self.below(2) == 0) {
-            op.version = (op.is_ok() && self.plan.kv_version == 2).then_some(newest + 1);
+            op.version = if op.is_ok() && self.plan.kv_version == 2 { Some(newest + 1) } else { None };
             self.stored[key].push_back((newest + 1, value, moment_us));
             if self.stored[key].len() > VERSIONS {
                 self.stored[key].pop_front();
             }
         } else if op.is_ok() {
-            (op.outcome, op.error, op.status) = (Outcome::Failed, Some(ErrorKind::CasConflict), Some(400));
+            op.outcome = Outcome::Failed;
+            op.error = Some(ErrorKind::CasConflict);
+            op.status = Some(400);
         }
     }
 
     fn read(&mut self, op: &mut Operation, key: usize, as_of_us: u64) {
         match self.stored[key].iter().rfind(|stored| stored.2 <= as_of_us) {
             Some(&(version, value, _)) => {
-                (op.version, op.digest) =
-                    ((self.plan.kv_version == 2).then_some(version), Some(digest(value)));
+                op.version = if self.plan.kv_version == 2 { Some(version) } else { None };
+                op.digest = Some(digest(value));
             }
             None => {
                 (op.outcome, op.error, op.status) = (Outcome::Failed, Some(ErrorKind::NotFound), Some(404))

@@ -42,10 +42,14 @@ impl LoggedWrites {
         // Requests over the reader's limit are taken to have the same mix.
         let kept: u64 = requests().map(|request| request.times).sum();
         let seconds = traffic.span().as_secs_f64();
-        (seconds >= 1.0 && kept > 0).then(|| Self {
-            per_second: writes as f64 / kept as f64 * traffic.total as f64 / seconds,
-            span_ms: seconds * 1e3,
-        })
+        if seconds >= 1.0 && kept > 0 {
+            Some(Self {
+                per_second: writes as f64 / kept as f64 * traffic.total as f64 / seconds,
+                span_ms: seconds * 1e3,
+            })
+        } else {
+            None
+        }
     }
 }
 

@@ -107,7 +107,10 @@ impl Habits {
             Supply::Fetched => !holds.is_empty() || *abandoned >= 2,
             Supply::Delivered => *used >= 2,
         };
-        is_habit.then(|| holds.get(holds.len().saturating_sub(1) / 2).copied().unwrap_or_default())
+        if !is_habit {
+            return None;
+        }
+        Some(holds.get(holds.len().saturating_sub(1) / 2).copied().unwrap_or_default())
     }
 
     fn is_handed_over(&self, used: &CredentialUse) -> bool {
@@ -131,7 +134,8 @@ fn hold(used: &CredentialUse) -> SignedDuration {
 
 /// Whether it was used for a while after its issue, and then not for much longer, as a person's token is.
 pub fn is_left_behind(used: &CredentialUse, log_end: Timestamp) -> bool {
-    let age = used.issued.filter(|_| used.is_issue_logged).map(|issued| log_end.duration_since(issued));
+    let age =
+        if used.is_issue_logged { used.issued.map(|issued| log_end.duration_since(issued)) } else { None };
     age.is_some_and(|age| age > DAY + hold(used) * 4)
 }
 

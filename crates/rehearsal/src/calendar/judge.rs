@@ -102,7 +102,7 @@ fn merge_crowds(endings: impl Iterator<Item = (Option<String>, Ending)>) -> Vec<
     let mut crowds = BTreeMap::<_, Vec<_>>::new();
     for (accepted, ending) in endings {
         // Without a client, only the path says what is meant.
-        let split = ending.path.rsplit_once('/').filter(|_| !ending.clients.is_empty());
+        let split = if ending.clients.is_empty() { None } else { ending.path.rsplit_once('/') };
         let path = split.map_or(ending.path.clone(), |(folder, _)| format!("{folder}/*"));
         crowds
             .entry((Likeness { path, ..Likeness::new(&ending) }, verdict(&ending), accepted))

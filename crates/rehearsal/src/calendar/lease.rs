@@ -69,7 +69,10 @@ impl Lease {
         if logged.last > snapshot && !has_stopped && !self.has_lost_role {
             return Renewal::Regular;
         }
-        let Some(last) = self.last_renewal.filter(|_| !self.has_lost_role) else { return Renewal::Absent };
+        if self.has_lost_role {
+            return Renewal::Absent;
+        }
+        let Some(last) = self.last_renewal else { return Renewal::Absent };
         let granted = self.expires.duration_since(last);
         let since = snapshot.duration_since(last);
         // The client libraries renew at once, and then after two thirds of the TTL or a little later.

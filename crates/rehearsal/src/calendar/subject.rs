@@ -33,7 +33,7 @@ impl Likeness {
         if let EndingCause::MaxTtl { renewed_every_s, .. } = &mut cause {
             *renewed_every_s = None;
         }
-        let end = (!ending.usage.is_routine()).then(|| (utc_date(ending.at), cause));
+        let end = if ending.usage.is_routine() { None } else { Some((utc_date(ending.at), cause)) };
         Self { kind: ending.kind, path: ending.path.clone(), usage: ending.usage, end }
     }
 }
@@ -119,6 +119,7 @@ impl Found {
     }
 
     pub fn conclude(&mut self, proof: EndingProof) {
-        (self.ending.proof, self.subject) = (proof, None);
+        self.ending.proof = proof;
+        self.subject = None;
     }
 }

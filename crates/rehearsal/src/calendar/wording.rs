@@ -144,7 +144,7 @@ pub fn evidence(ending: &Ending, scope: &CalendarScope) -> String {
         _ => " This has happened since the snapshot, unless somebody acted.",
     };
     let which = if ending.count == 1 { "It" } else { "The first" };
-    let created = ending.created_at.filter(|_| !ending.usage.is_routine());
+    let created = if ending.usage.is_routine() { None } else { ending.created_at };
     let created = created.map(|time| format!(" {which} was created at {}.", time.strftime("%F %T UTC")));
     format!("{usage}{}{past}", created.unwrap_or_default())
 }
@@ -211,7 +211,7 @@ fn rounded(seconds: i64) -> (u64, &'static str) {
     let fitting =
         [(86_400, "day"), (3_600, "hour"), (60, "minute")].into_iter().find_map(|(length, unit)| {
             let number = (seconds + length / 2) / length;
-            (seconds.abs_diff(number * length) <= seconds / 20).then_some((number, unit))
+            if seconds.abs_diff(number * length) <= seconds / 20 { Some((number, unit)) } else { None }
         });
     match fitting.unwrap_or((seconds, "second")) {
         (days, "day") if days % 365 == 0 => (days / 365, "year"),

@@ -27,7 +27,7 @@ pub async fn restart_all(
             from: version.to_owned(),
             to: version.to_owned(),
             back_ms: None,
-            active_ms: (node.id != leader.id).then_some(0.0),
+            active_ms: if node.id != leader.id { Some(0.0) } else { None },
             outage_ms: None,
             outage_of: None,
             memory_bytes: None,

@@ -32,7 +32,10 @@ pub(super) fn read(text: impl Read) -> Result<Entries> {
     for (number, Pair { key, value }) in (1..).zip(pairs) {
         // Consul's UI stores a folder as an empty key.
         let is_folder = key.ends_with('/') && value.is_empty();
-        let Some(key) = key.strip_prefix(&prefix).filter(|_| !is_folder) else { continue };
+        if is_folder {
+            continue;
+        }
+        let Some(key) = key.strip_prefix(&prefix) else { continue };
         let value =
             STANDARD.decode(value).map_err(|_| format!("value {number} is damaged; export it again"))?;
         entries.insert(key.to_owned(), value);

@@ -28,7 +28,9 @@ pub(super) fn read(root: &Path) -> Result<Entries> {
             if about.is_dir() {
                 folders.push(format!("{folder}{name}/"));
             // For a server, an empty file is no entry.
-            } else if let Some(key) = name.strip_prefix('_').filter(|_| about.len() > 0) {
+            } else if about.len() > 0
+                && let Some(key) = name.strip_prefix('_')
+            {
                 let value = value_of(&fs::read(&path).context(&unreadable)?).ok_or_else(|| {
                     format!("./{folder}{name} is cut off or damaged; check the original, and copy it again")
                 })?;

@@ -84,7 +84,9 @@ impl OldStore {
     pub fn seen(&self) -> Result<(SnapshotSeen, SealSeen)> {
         let config = |key| serde_json::from_slice::<SealSeen>(self.entries.get(key)?).ok();
         let mut seal = config(SEAL_CONFIG).ok_or("the entry that describes its seal is damaged")?;
-        if let Some(recovery) = config("core/recovery-config").filter(|_| seal.kind != "shamir") {
+        if seal.kind != "shamir"
+            && let Some(recovery) = config("core/recovery-config")
+        {
             seal.threshold = recovery.threshold;
         }
         let versions = self.entries.keys().filter_map(|key| key.strip_prefix("core/versions/"));

@@ -17,7 +17,8 @@ pub(super) fn read(text: impl BufRead) -> Result<Entries> {
         if !is_in_table {
             is_in_table = line.starts_with("COPY ") && line.replace('"', "").ends_with(COLUMNS);
         } else if line == "\\." {
-            (is_in_table, has_store) = (false, !entries.is_empty());
+            is_in_table = false;
+            has_store = !entries.is_empty();
         } else if has_store {
             bail!("line {number}: a second table holds a store; dump one with `pg_dump --table NAME`");
         } else {

@@ -71,23 +71,33 @@ impl WayBack<'_> {
     }
 
     fn keys(&self) -> Option<String> {
-        (self.key_threshold > 0)
-            .then(|| format!("{} of the cluster", counted(self.key_threshold as u64, "key share")))
+        if self.key_threshold == 0 {
+            return None;
+        }
+        Some(format!("{} of the cluster", counted(self.key_threshold as u64, "key share")))
     }
 
     /// With `leader`, the nodes are empty and join it.
     fn start(&self, nodes: &[PlannedNode], leader: Option<&PlannedNode>) -> PlanStep {
         let cli = Cli::of(self.from);
         let mut commands = Vec::new();
-        commands.extend(self.machines.are_pods().then(|| Machines::scale(self.nodes.len())));
+        if self.machines.are_pods() {
+            commands.push(Machines::scale(self.nodes.len()));
+        }
         for node in nodes {
-            commands.extend((!self.machines.are_pods()).then(|| Machines::service(node, "start", self.from)));
-            let join =
-                leader.filter(|_| !node.has_retry_join).map(|leader| join_command(cli, &leader.address));
+            if !self.machines.are_pods() {
+                commands.push(Machines::service(node, "start", self.from));
+            }
+            let join = if node.has_retry_join {
+                None
+            } else {
+                leader.map(|leader| join_command(cli, &leader.address))
+            };
             let own: Vec<_> =
                 join.into_iter().chain(self.keys().map(|_| cli.run("operator unseal"))).collect();
-            commands
-                .extend((!own.is_empty() || nodes.last() == Some(node)).then(|| cli.point_at(&node.address)));
+            if !own.is_empty() || nodes.last() == Some(node) {
+                commands.push(cli.point_at(&node.address));
+            }
             commands.extend(own);
         }
         commands.push(cli.run("operator raft autopilot state"));

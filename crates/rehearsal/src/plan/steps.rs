@@ -27,7 +27,10 @@ pub(super) fn instructions(
     [from, to]: [&CopyServer; 2],
     prepared: Vec<PlanStep>,
 ) -> Instructions {
-    let Some(leader) = cluster.nodes.get(cluster.leader).filter(|_| !procedure.turns.is_empty()) else {
+    if procedure.turns.is_empty() {
+        return Instructions::default();
+    }
+    let Some(leader) = cluster.nodes.get(cluster.leader) else {
         return Instructions::default();
     };
     let mut old: Vec<_> = cluster.nodes.to_vec();
@@ -52,7 +55,9 @@ pub(super) fn instructions(
     steps.extend(prepared);
     steps.push(writer.snapshot());
     let snapshot_step = steps.len();
-    steps.extend(writer.machines.are_pods().then(|| writer.set_image(to)));
+    if writer.machines.are_pods() {
+        steps.push(writer.set_image(to));
+    }
     let mut leaving = old.iter();
     let mut joining = new.iter();
     steps.extend(procedure.turns.iter().filter_map(|turn| {
@@ -180,10 +185,14 @@ impl Writer<'_> {
             took_ms: Some(turn.took_ms),
             ..PlanStep::default()
         };
-        let drain = (turn.handling == BalancerHandling::Drain).then(|| DrainCommands {
-            server: node.balancer_server.clone(),
-            substitute: turn.has_substitute.then(|| self.first.balancer_server.clone()),
-        });
+        let drain = if turn.handling == BalancerHandling::Drain {
+            Some(DrainCommands {
+                server: node.balancer_server.clone(),
+                substitute: if turn.has_substitute { Some(self.first.balancer_server.clone()) } else { None },
+            })
+        } else {
+            None
+        };
         if self.machines.are_pods() {
             step.text = "Delete its pod, and wait until the next one runs.".into();
             step.commands.push(Machines::delete_pod(node));

@@ -83,8 +83,8 @@ fn pods_go_in_descending_order_and_need_no_ssh() {
 fn new_machines_need_a_ca_only_with_tls() {
     for (scheme, ca) in [("http", ""), ("https", " -leader-ca-cert=@CA_FILE")] {
         let plan = written(|cluster, _| {
-            (cluster.method, cluster.nodes[0].address) =
-                (UpgradeMethod::Replacement, format!("{scheme}://a:8200"));
+            cluster.method = UpgradeMethod::Replacement;
+            cluster.nodes[0].address = format!("{scheme}://a:8200");
         });
         let joins = script(plan.rollbacks[0].1.last().unwrap());
         assert!(joins.contains(&format!("raft join{ca} {scheme}://NEW_1:8200\n")), "{joins}");

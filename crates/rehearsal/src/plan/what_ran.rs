@@ -20,7 +20,8 @@ pub(crate) fn add_what_ran(plan: &mut UpgradePlan, result: &RunResult, run: &Sav
     for event in events(run) {
         match event.clone() {
             ProcedureEvent::Began { cluster_id, key_threshold, balancer_servers } => {
-                (procedure.cluster_id, procedure.key_threshold) = (cluster_id, key_threshold);
+                procedure.cluster_id = cluster_id;
+                procedure.key_threshold = key_threshold;
                 for (node, server) in cluster.nodes.iter_mut().zip(balancer_servers) {
                     server.inspect(|server| node.balancer_server.clone_from(server));
                 }

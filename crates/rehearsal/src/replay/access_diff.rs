@@ -60,7 +60,13 @@ impl Pair<'_> {
             // Nobody relies on the error for a request that was only made up to try a rule.
             _ if !is_meant => None,
             _ if self.before.status != self.after.status => Some(Same),
-            _ => (words(&self.before.error()) != words(&self.after.error())).then_some(Same),
+            _ => {
+                if words(&self.before.error()) != words(&self.after.error()) {
+                    Some(Same)
+                } else {
+                    None
+                }
+            }
         }
     }
 
@@ -100,7 +106,13 @@ impl Pair<'_> {
                 match after.fields.get(name) {
                     None if name.rsplit_once('.').is_some_and(|(parent, _)| is_gone(parent)) => None,
                     None => Some(format!("{name} is gone")),
-                    Some((is, _)) => (is != was).then(|| format!("{name} is {is} instead of {was}")),
+                    Some((is, _)) => {
+                        if is != was {
+                            Some(format!("{name} is {is} instead of {was}"))
+                        } else {
+                            None
+                        }
+                    }
                 }
             });
         let other = listed(traits.chain(fields).collect());

@@ -162,10 +162,14 @@ pub async fn read<T: Send + 'static>(
 /// Finds the client of each request. The share counts those that have none.
 pub fn assign(traffic: Traffic, survey: &Survey, clients: &mut Vec<Client>) -> (Vec<Logged>, LogShare) {
     let mut share = LogShare::default();
-    (share.requests, share.distinct) = (traffic.total, traffic.requests.len() as u64);
-    (share.first, share.last) = (traffic.first, traffic.last);
-    (share.damaged_lines, share.damaged_files) = (traffic.damaged_lines, traffic.damaged_files.len() as u64);
-    (share.hashes, share.hashes_recognised) = (traffic.hashes, traffic.hashes_recognised);
+    share.requests = traffic.total;
+    share.distinct = traffic.requests.len() as u64;
+    share.first = traffic.first;
+    share.last = traffic.last;
+    share.damaged_lines = traffic.damaged_lines;
+    share.damaged_files = traffic.damaged_files.len() as u64;
+    share.hashes = traffic.hashes;
+    share.hashes_recognised = traffic.hashes_recognised;
     count(&mut share, LogFate::OverLimit, traffic.over_limit);
     let roles: HashMap<(&str, String), &String> = survey
         .roles
@@ -233,7 +237,8 @@ pub fn to_send(
 ) -> Option<(Request, Option<Request>)> {
     let path = format!("{}{}", logged.namespace, logged.path);
     let mut request = Request::new(operation(logged.operation)?, path, Value::Null);
-    (request.purpose, request.wrap_ttl_s) = (Purpose::Logged, logged.wrap_ttl);
+    request.purpose = Purpose::Logged;
+    request.wrap_ttl_s = logged.wrap_ttl;
     let Some(fields) = logged.data.as_object().filter(|fields| !fields.is_empty()) else {
         return Some((request, None));
     };
@@ -252,7 +257,7 @@ pub fn to_send(
     request.before = uses.first().and_then(|used| used.before.clone());
     let mut bodies: Vec<Value> = uses.into_iter().map(|used| used.body).collect();
     bodies.extend(rules.secret_body(&request.path));
-    let rule = request.has_body().then(|| rules.behind(client, &request.path)).flatten();
+    let rule = if request.has_body() { rules.behind(client, &request.path) } else { None };
     let filled = |bodies: &[Value], or_else: Option<&str>| {
         let replacement = |name: &str| {
             let used =
@@ -267,7 +272,7 @@ pub fn to_send(
     if is_of_secret && let Some(data) = whole.get("data") {
         without["data"] = data.clone();
     }
-    let fallback = (without != whole).then(|| Request { body: without, ..request.clone() });
+    let fallback = if without != whole { Some(Request { body: without, ..request.clone() }) } else { None };
     Some((Request { body: whole, ..request }, fallback))
 }
 

@@ -15,7 +15,8 @@ pub fn busiest(arrivals: &[Arrival], reach: Reach) -> &[Arrival] {
         }
         end += arrivals[end..].iter().take_while(|arrival| arrival.at < first.at + reach.usual).count();
         if end.saturating_sub(start) > most {
-            (best, most) = (start, end - start);
+            best = start;
+            most = end - start;
         }
     }
     // The last stretch counts too, however long the silence before it was.

@@ -97,7 +97,7 @@ pub fn further_clients(old: &Survey, new: &Survey, clients: &[Client]) -> Vec<Cl
     let is_changed = |client: &Client| client.token_policies_in(old) != client.token_policies_in(new);
     for (number, client) in clients.iter().enumerate().filter(|(_, client)| is_changed(client)) {
         let is_hit = (&client.policies_in(old) - &client.policies_in(new)).iter().any(is_edited);
-        if let Some(role) = client.role.as_ref().and_then(|path| old.roles.get(path)).filter(|_| is_hit) {
+        if is_hit && let Some(role) = client.role.as_ref().and_then(|path| old.roles.get(path)) {
             let name = ClientName::Issued { to: client.name.clone().into(), ttl_s: role.ttl_s() };
             further.push(Client {
                 name,

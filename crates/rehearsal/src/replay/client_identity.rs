@@ -167,7 +167,7 @@ impl Client {
         let made = server.write(&format!("{namespace}auth/token/create/{MADE_UP}"), body).await?;
         let is_its_own = made["auth"]["entity_id"].as_str().unwrap_or_default()
             == self.entity_id_in(survey).map_or("", String::as_str);
-        made["auth"]["client_token"].as_str().filter(|_| is_its_own).map(str::to_owned)
+        if is_its_own { made["auth"]["client_token"].as_str().map(str::to_owned) } else { None }
     }
 
     /// The name of its entity in the token store, and the accessor of the store if that alias has yet to be

@@ -54,7 +54,7 @@ impl Server {
                 Ok(_) | Err(_) => {}
             }
         }
-        (resets == TRIES).then_some(Response { status: 0, body: Value::Null })
+        if resets == TRIES { Some(Response { status: 0, body: Value::Null }) } else { None }
     }
 
     /// Follows one redirect to a cleaned path, as the client libraries do. It stays on this node.
@@ -109,7 +109,7 @@ impl Server {
     /// The whole body of a successful response.
     pub(crate) async fn write(&self, path: &str, body: Value) -> Option<Value> {
         let response = self.as_root(&Request::update(path, body)).await?;
-        response.succeeded().then_some(response.body)
+        if response.succeeded() { Some(response.body) } else { None }
     }
 }
 

@@ -164,11 +164,13 @@ impl Clients {
             }
             let is_lacking = client.token.is_none() || is_changed && client.new_token.is_none();
             let name = client.role.clone().or(client.entity_in(&survey).map(|entity| entity.name.clone()));
-            is_lacking.then(|| {
-                name.unwrap_or_else(|| {
+            if is_lacking {
+                Some(name.unwrap_or_else(|| {
                     client.token_policies.clone().into_iter().collect::<Vec<_>>().join(", ")
-                })
-            })
+                }))
+            } else {
+                None
+            }
         });
         lacking.await.iter().flatten().for_each(|name| survey.note(Gap::NoToken, name));
 
@@ -189,9 +191,12 @@ impl Clients {
         plan.add_habits(&rules);
         plan.add_rules(&clients, &rules);
         let mut facts = ClientFacts::default();
-        (facts.gaps, facts.log) = (survey.gaps.clone(), has_log.then_some(share));
+        facts.gaps = survey.gaps.clone();
+        facts.log = if has_log { Some(share) } else { None };
         let unresolved = plan.untried_templates(&rules);
-        facts.gaps.extend((!unresolved.is_empty()).then_some((Gap::NoTemplateValue, unresolved)));
+        if !unresolved.is_empty() {
+            facts.gaps.insert(Gap::NoTemplateValue, unresolved);
+        }
         let causes = change
             .as_ref()
             .map(|(change, used)| Causes::new(change, (&rules, &clients), &plan, used.as_ref()));

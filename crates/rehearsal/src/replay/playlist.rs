@@ -196,7 +196,9 @@ async fn try_all(
     let tried = for_each(candidates, async |mut candidate| {
         let token = clients[candidate.client].token.as_deref();
         let mut outcome = server.send(&candidate.request, token).await.map(|response| response.outcome());
-        if let Some(fallback) = candidate.fallback.take().filter(|_| outcome != Some(Outcome::Success)) {
+        if let Some(fallback) = candidate.fallback.take()
+            && outcome != Some(Outcome::Success)
+        {
             outcome = server.send(&fallback, token).await.map(|response| response.outcome());
             candidate.request = fallback;
         }

@@ -176,7 +176,9 @@ impl<'s> Rules<'s> {
         let mut requests: Vec<Request> =
             inside.iter().flat_map(|path| self.operations_on(path, held)).collect();
         requests.extend(self.limits(&inside, held.rule));
-        requests.extend(unusual_requests::of_policies(&made_up).filter(|_| held.rule.grants_writes()));
+        if held.rule.grants_writes() {
+            requests.extend(unusual_requests::of_policies(&made_up));
+        }
         if held.rule.wrap_ttl_s > 0 {
             let wrapped = |request: &Request| Request {
                 wrap_ttl_s: held.rule.wrap_ttl_s,
@@ -245,7 +247,10 @@ impl<'s> Rules<'s> {
 
     /// `inside` ends with the made-up path, which is preferred to the settings of something that exists.
     fn limits(&self, inside: &[&str], rule: &Rule) -> Vec<Request> {
-        let Some(last) = inside.last().filter(|_| rule.limits_parameters()) else { return Vec::new() };
+        if !rule.limits_parameters() {
+            return Vec::new();
+        }
+        let Some(last) = inside.last() else { return Vec::new() };
         let used = inside.iter().find_map(|path| self.objects.uses(path).first().cloned());
         let path = if rule.grants("create") { last } else { inside[0] };
         let ordinary = if rule.grants_writes() {

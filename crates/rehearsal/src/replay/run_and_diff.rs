@@ -91,7 +91,8 @@ impl<'c> Comparison<'c> {
             this.seen.borrow_mut().spreading.clear();
         }
         let Seen { mut facts, senders, usable, unproven, .. } = this.seen.into_inner();
-        (facts.clients, facts.represented) = (senders.len() as u64, represented as u64);
+        facts.clients = senders.len() as u64;
+        facts.represented = represented as u64;
         for (what, _) in usable.into_iter().filter(|(_, is_usable)| !is_usable) {
             facts.gaps.entry(Gap::FailedBefore).or_default().insert(what);
         }
@@ -195,11 +196,13 @@ impl<'c> Comparison<'c> {
         seen.facts.requests += 1;
         seen.senders.insert(probe.client);
         if *purpose == Purpose::Use {
-            let role = self.clients[probe.client].role.as_ref().filter(|_| *operation == Operation::Login);
+            let role =
+                if *operation == Operation::Login { self.clients[probe.client].role.as_ref() } else { None };
             *seen.usable.entry(role.unwrap_or(path).clone()).or_default() |= before.succeeded();
         }
-        if let Some((mount, _)) =
-            self.rules.old.mount_of(path).filter(|_| before.succeeded() && after.succeeded())
+        if before.succeeded()
+            && after.succeeded()
+            && let Some((mount, _)) = self.rules.old.mount_of(path)
         {
             let is_of_secret = self.rules.secret_body(path).is_some() && *operation != Operation::Delete;
             let is_credential = *operation == Operation::Read

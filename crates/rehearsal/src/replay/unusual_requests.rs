@@ -43,7 +43,11 @@ fn full_path(logged: &auditlog::Request) -> String {
 
 fn used_endpoints(traffic: &Traffic, survey: &Survey) -> Option<BTreeSet<String>> {
     let endpoints = traffic.requests.iter().map(|logged| endpoint(&full_path(logged), survey).to_owned());
-    (traffic.damaged_files.is_empty() && traffic.damaged_lines == 0).then(|| endpoints.collect())
+    if traffic.damaged_files.is_empty() && traffic.damaged_lines == 0 {
+        Some(endpoints.collect())
+    } else {
+        None
+    }
 }
 
 impl Usage {
@@ -127,8 +131,10 @@ pub fn with_token(survey: &Survey, objects: &Objects) -> Vec<Request> {
 /// The upload of a policy by a client that may write it.
 pub fn of_policies(path: &str) -> Option<Request> {
     let text = format!("path \"{MADE_UP}\" {{\n  capabilities = [\"read\"]\n  capabilities = [\"list\"]\n}}");
-    is_policy(path)
-        .then(|| habit(Operation::Update, path, "with a repeated attribute", json!({ "policy": text })))
+    if !is_policy(path) {
+        return None;
+    }
+    Some(habit(Operation::Update, path, "with a repeated attribute", json!({ "policy": text })))
 }
 
 #[cfg(test)]

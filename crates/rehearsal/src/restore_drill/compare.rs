@@ -72,7 +72,7 @@ pub(super) fn checks(
         format!("The snapshot before it, {before}, is of the same cluster and {} older.", time(interval));
     let index = backups.newest.index.zip(file.index).map(|(now, then)| index_advanced(now, then, &before));
     // Without the names, the cubbyholes cannot be told from other mounts.
-    let kept = (!names.is_empty()).then(|| mounts_kept(mounts, names, &before));
+    let kept = if names.is_empty() { None } else { Some(mounts_kept(mounts, names, &before)) };
     [check("same-cluster", Verdict::Pass, text)].into_iter().chain(index).chain(kept).collect()
 }
 

@@ -38,7 +38,10 @@ impl Loss {
                 over_ms,
             })
         };
-        Self { age_ms: (age_ms >= -AHEAD_MAX_MS).then_some(age_ms.max(0.0)), rate: logged.or_else(of_index) }
+        Self {
+            age_ms: if age_ms >= -AHEAD_MAX_MS { Some(age_ms.max(0.0)) } else { None },
+            rate: logged.or_else(of_index),
+        }
     }
 
     pub fn writes(&self) -> Option<u64> {

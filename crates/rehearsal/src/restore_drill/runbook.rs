@@ -61,7 +61,7 @@ fn steps(product: Product, shares: &KeyShares) -> Vec<PlanStep> {
         ),
     };
     let cli = Cli(product);
-    let keys = (!shares.are_for_recovery).then(|| needed(shares));
+    let keys = if shares.are_for_recovery { None } else { Some(needed(shares)) };
     let [init, load, restart] = restore_steps(cli, "backup.snap", keys.as_deref());
     let start = PlanStep {
         title: "Start one empty node".into(),

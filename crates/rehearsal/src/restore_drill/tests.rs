@@ -140,7 +140,8 @@ fn the_rto_and_the_rpo_decide() {
     let hung = judged(|plan, facts| (plan.rto, facts.served.as_mut().unwrap().has_hung) = (limit(37), true));
     assert_finding(&hung, Inconclusive, "hung");
     let by_file = judged(|plan, _| {
-        (plan.rpo, plan.backups.newest.taken_at_source) = (limit(7200), SnapshotTimeSource::FileTime);
+        plan.rpo = limit(7200);
+        plan.backups.newest.taken_at_source = SnapshotTimeSource::FileTime;
     });
     assert_finding(&by_file, Inconclusive, "time of its file");
     assert_finding(&judged(|plan, _| plan.began_at = at_hour(5)), Inconclusive, "ahead of this machine");

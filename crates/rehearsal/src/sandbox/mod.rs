@@ -102,7 +102,7 @@ fn readable(Job { run, snapshot, plugins, task, .. }: &Job) -> Vec<PathBuf> {
         Installation::Folder(programs) => programs.parent().unwrap_or(programs).to_owned(),
         Installation::Wheel(wheel) => wheel.clone(),
     });
-    let snapshot = (!matches!(task, Task::Migrate(_))).then_some(snapshot);
+    let snapshot = if matches!(task, Task::Migrate(_)) { None } else { Some(snapshot) };
     programs
         .chain(snapshot)
         .chain(plugins)

@@ -78,8 +78,10 @@ mod tests {
         let mut scenario = load_scenario(&find_named(&["hvac-leader-kill".into()]).unwrap()[0]).unwrap();
         scenario.blueprint_file = Some("/tests/mine.yaml".into());
         for program in scenario.programs_mut() {
-            (program.command[0], program.folder) = (word.into(), "/tests".into());
-            (program.found, program.server) = (Some(found.into()), Some("/opt/bao".into()));
+            program.command[0] = word.into();
+            program.folder = "/tests".into();
+            program.found = Some(found.into());
+            program.server = Some("/opt/bao".into());
         }
         scenario
     }

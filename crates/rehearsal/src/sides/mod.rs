@@ -151,7 +151,9 @@ impl<'s> Side<'s> {
         let rollout = scenario.deployment.rehearsal.take().filter(|_| name == AFTER).unwrap_or_default();
         scenario.deployment.config = rollout.config.or(scenario.deployment.config);
         let node = SingleNode::prepare(&sandbox.copied, server.program(), &scenario, place).map_err(ours)?;
-        if let Some(plugins) = scenario.deployment.next_plugins.as_ref().filter(|_| name == AFTER) {
+        if let Some(plugins) = &scenario.deployment.next_plugins
+            && name == AFTER
+        {
             node_config::set_plugin_directory(&node.store.data.with_file_name(node_config::FILE), plugins)
                 .map_err(ours)?;
         }
@@ -294,7 +296,8 @@ impl<'s> Sides<'s> {
             let control =
                 self.copied.inventory("inventory before", &old, self.progress).await.map_err(ours)?;
             let after = self.copied.inventory("inventory after", &new, self.progress).await.map_err(ours)?;
-            (seen.control, seen.after) = (Some(control), Some(after));
+            seen.control = Some(control);
+            seen.after = Some(after);
         }
         for (number, check) in (1..).zip(&self.plan.checks) {
             let before = self.run(&self.old, &format!("check {number} before"), check).await?;

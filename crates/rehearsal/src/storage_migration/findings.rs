@@ -98,12 +98,12 @@ pub(super) fn arrival(mut old: Entries, new: Entries) -> RestoreCheck {
 /// Sets the verdict and the headline.
 pub(super) fn conclude(report: MigrationReport) -> MigrationReport {
     let verdict = verdict_of_checks(&report.checks);
-    let headline = match report.downtime_ms.filter(|_| verdict == Verdict::Pass) {
-        Some(ms) => format!(
+    let headline = match report.downtime_ms {
+        Some(ms) if verdict == Verdict::Pass => format!(
             "The service is down for {} on this machine. No data is lost, and the second start works too.",
             time(ms)
         ),
-        None => {
+        _ => {
             let worst = report.checks.iter().find(|check| check.verdict == verdict);
             worst.map(|check| first_sentence(&check.text)).unwrap_or_default()
         }

@@ -42,7 +42,9 @@ pub(super) fn compare(before: &Inventory, after: &Inventory) -> (Verdict, String
     let sealed = before.unread.namespaces.iter();
     unread
         .extend(sealed.map(|path| format!("the namespace {path} (if it is sealed, pass --namespace-keys)")));
-    unread.extend(before.unread.some_settings.then(|| "some roles and policies".to_owned()));
+    if before.unread.some_settings {
+        unread.push("some roles and policies".to_owned());
+    }
     if !lost.is_empty() {
         (Verdict::Fail, format!("but it no longer serves {}.", some_of(lost)))
     } else if !unread.is_empty() {

@@ -116,10 +116,12 @@ pub(super) fn judge<'f>(
         clients.into_iter().map(|name| client(name, &|name| names.path(name))).collect()
     };
     let mut report = ClientReport::default();
-    (report.clients, report.requests, report.represented) =
-        (facts.clients, facts.requests, facts.represented);
-    (report.losing, report.gaining, report.log) =
-        (with(Effect::Lost), with(Effect::Gained), facts.log.clone());
+    report.clients = facts.clients;
+    report.requests = facts.requests;
+    report.represented = facts.represented;
+    report.losing = with(Effect::Lost);
+    report.gaining = with(Effect::Gained);
+    report.log = facts.log.clone();
     let (of_edits, rest): (Vec<&Difference>, Vec<&Difference>) =
         deciding.iter().partition(|found| found.cause.is_some());
     *open = of_edits;
@@ -218,7 +220,7 @@ fn causes<'d>(sorted: &[&'d Difference]) -> Vec<Vec<&'d Difference>> {
     let mut causes: Vec<Vec<&Difference>> = Vec::new();
     for difference in own.into_iter().chain(general) {
         let Difference { client, effect, rule, path, .. } = difference;
-        let joined = of_client.get(&(client, *effect)).copied().filter(|_| is_general(difference));
+        let joined = if is_general(difference) { of_client.get(&(client, *effect)).copied() } else { None };
         let behind = rule.as_ref().map_or(path, |rule| &rule.policy);
         let place = joined.unwrap_or_else(|| *places.entry((*effect, behind)).or_insert(causes.len()));
         if place == causes.len() {

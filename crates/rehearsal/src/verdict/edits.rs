@@ -70,13 +70,14 @@ pub(super) fn judge(
         let mut grounds = Grounds::by_list(&open, &impacts);
         let mut row = row(edit, &grounds, is_unused, names);
         if row.verdict == Pass && (gains || loses && !is_unused) {
-            (row.outcome, row.reason) =
-                ("accepted".to_owned(), "You accepted the responses that differ.".to_owned());
+            row.outcome = "accepted".to_owned();
+            row.reason = "You accepted the responses that differ.".to_owned();
         }
         if (row.verdict != Pass || loses || gains)
             && let Some(reason) = accepted.reason_for_edit(edit)
         {
-            (row.verdict, row.outcome) = (Pass, "accepted".to_owned());
+            row.verdict = Pass;
+            row.outcome = "accepted".to_owned();
             row.accepted = Some(if names.are_hidden() { "…" } else { reason }.to_owned());
             grounds.clear();
         }
@@ -232,7 +233,9 @@ fn sentences(impacts: &[&Impact], names: &Names) -> String {
 fn first_of(mut items: Vec<String>) -> Vec<String> {
     let more = items.len().saturating_sub(ITEMS_MAX);
     items.truncate(ITEMS_MAX);
-    items.extend((more > 0).then(|| format!("and {more} more")));
+    if more > 0 {
+        items.push(format!("and {more} more"));
+    }
     items
 }
 

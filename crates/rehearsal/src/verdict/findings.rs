@@ -72,7 +72,8 @@ impl Findings {
             ImpactKind::MayGain => ("undecided", &mut self.lists.undecided, Inconclusive, undecided || gains),
             _ => ("undecided", &mut self.lists.undecided, Inconclusive, true),
         };
-        (entry.fails, entry.may_break) = (fails, !matches!(kind, ImpactKind::Gained | ImpactKind::MayGain));
+        entry.fails = fails;
+        entry.may_break = !matches!(kind, ImpactKind::Gained | ImpactKind::MayGain);
         if !fails {
             let check = entry.path.as_ref().unwrap_or(&entry.what);
             let mut observation = Observation::judged(check, verdict);

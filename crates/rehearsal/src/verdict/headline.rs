@@ -21,9 +21,16 @@ pub(super) fn headline(report: &RehearsalReport) -> String {
     let against: Vec<String> = report.clients.as_ref().and_then(affected).into_iter().chain(broken).collect();
     let undecided = match &report.change {
         Some(change) => change.account.undecided_clause("edit").map(|clause| format!("{clause}.")),
-        None => (report.undecided > 0).then(|| {
-            format!("{} may hit a client and could not be decided.", counted(report.undecided, "difference"))
-        }),
+        None => {
+            if report.undecided > 0 {
+                Some(format!(
+                    "{} may hit a client and could not be decided.",
+                    counted(report.undecided, "difference")
+                ))
+            } else {
+                None
+            }
+        }
     };
     if let Some(through) = let_through(report) {
         return through;
@@ -43,12 +50,17 @@ pub(super) fn headline(report: &RehearsalReport) -> String {
 
 /// A GO that is owed to `--fail-on` does not say that the change is harmless.
 fn let_through(report: &RehearsalReport) -> Option<String> {
-    let lists = &report.change.as_ref().filter(|_| report.copy.verdict == Verdict::Pass)?.lists;
+    if report.copy.verdict != Verdict::Pass {
+        return None;
+    }
+    let lists = &report.change.as_ref()?.lists;
     let all = [(&lists.breaks, "break"), (&lists.gains, "grant"), (&lists.undecided, "undecided edit")];
     let filled = all.iter().filter(|(list, _)| !list.is_empty());
     let counts: Vec<String> = filled.map(|(list, noun)| counted(list.len() as u64, noun)).collect();
-    (!counts.is_empty())
-        .then(|| format!("--fail-on lets {} through, which somebody must review.", listed(&counts)))
+    if counts.is_empty() {
+        return None;
+    }
+    Some(format!("--fail-on lets {} through, which somebody must review.", listed(&counts)))
 }
 
 fn affected(report: &ClientReport) -> Option<String> {
@@ -66,11 +78,11 @@ fn broken(report: &UpgradeReport) -> Option<String> {
     let of_kind = |kind: ResourceKind| {
         let broken =
             report.things.iter().filter(|row| row.verdict == Verdict::Fail && row.kind == kind).count();
-        (broken > 0).then(|| counted(broken as u64, kind.words()))
+        if broken > 0 { Some(counted(broken as u64, kind.words())) } else { None }
     };
     let kinds = [ResourceKind::Mount, ResourceKind::Auth, ResourceKind::Audit, ResourceKind::Connection];
     let parts: Vec<String> = kinds.into_iter().filter_map(of_kind).collect();
-    (!parts.is_empty()).then(|| listed(&parts))
+    if parts.is_empty() { None } else { Some(listed(&parts)) }
 }
 
 fn passed(report: &RehearsalReport, step: &str) -> String {

@@ -122,7 +122,9 @@ fn difference(before: Option<&SettingsAnswer>, after: Option<&SettingsAnswer>, n
     }
     let more = differing.len().saturating_sub(NAMED_MAX);
     differing.truncate(NAMED_MAX);
-    differing.extend((more > 0).then(|| format!("{more} more")));
+    if more > 0 {
+        differing.push(format!("{more} more"));
+    }
     differing.join(", ")
 }
 

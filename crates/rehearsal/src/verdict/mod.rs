@@ -57,7 +57,8 @@ pub fn judge_rehearsal(
     let mut accepted = Acceptances::new(accepted);
     let facts = accepted.without_what_is_gone(facts);
     let (mut report, Findings { undecided, obstacles, .. }) = of_contents(&facts, seen, &names);
-    (report.rehearsed, report.checks) = (seen.rehearsed, seen.checks.clone());
+    report.rehearsed = seen.rehearsed;
+    report.checks = seen.checks.clone();
     report.kms_opening = seen
         .kms_opening
         .clone()
@@ -171,8 +172,9 @@ fn of_contents(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names) -> (Rehe
         // Removing a mount can be the purpose of a change.
         let is_change = rehearsed == Rehearsed::Change;
         for row in report.things.iter_mut().filter(|row| is_change && row.after == Seen::Missing) {
-            (row.verdict, row.why, row.advice) =
-                (Verdict::Pass, "The change removes it.".to_owned(), String::new());
+            row.verdict = Verdict::Pass;
+            row.why = "The change removes it.".to_owned();
+            row.advice = String::new();
         }
         report.secrets = inventory_changes::secrets(old, new, names);
         report.counts = inventory_changes::counts(old, new, names);

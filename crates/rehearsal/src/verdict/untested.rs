@@ -121,8 +121,11 @@ pub(super) fn untested(
                 if resource.kind == Auth && !names.are_hidden() { format!("auth/{path}") } else { path }
             })
             .collect();
-        (!used_by.is_empty())
-            .then(|| NotTested { used_by, ..not_tested(world.what, NO_NETWORK, world.advice) })
+        if used_by.is_empty() {
+            None
+        } else {
+            Some(NotTested { used_by, ..not_tested(world.what, NO_NETWORK, world.advice) })
+        }
     };
     let mut untested: Vec<NotTested> = WORLDS.iter().filter_map(of_world).collect();
     if rehearsed != Rehearsed::Upgrade {

@@ -78,7 +78,8 @@ fn way_back(plan: &mut UpgradePlan, row: &mut WayBackRow, lacks_snapshot: bool, 
 }
 
 fn hide_names(UpgradePlan { cluster, procedure, .. }: &mut UpgradePlan, names: &Names) {
-    (cluster.name, procedure.cluster_id) = (None, None);
+    cluster.name = None;
+    procedure.cluster_id = None;
     cluster.admin_socket = cluster.admin_socket.as_ref().map(|_| "/SOCKET".into());
     for (number, node) in (1..).zip(&mut cluster.nodes) {
         names.path(node.name());

@@ -22,8 +22,12 @@ fn emergency_option(from: &CopyServer, to: &CopyServer) -> Option<&'static str> 
     if crosses(from, to, Product::Vault, [2, 0, 0]) {
         return Some("`enable_unauthenticated_access = [\"generate-root\", \"rekey\"]` at the top level");
     }
-    crosses(from, to, Product::OpenBao, [2, 5, 3])
-        .then_some("the listener's `disable_unauthed_rekey_endpoints` and `disable_unauthed_generate_root_endpoints` to false")
+    if !crosses(from, to, Product::OpenBao, [2, 5, 3]) {
+        return None;
+    }
+    Some(
+        "the listener's `disable_unauthed_rekey_endpoints` and `disable_unauthed_generate_root_endpoints` to false",
+    )
 }
 
 pub(crate) fn emergency_step(from: &CopyServer, to: &CopyServer) -> Option<PlanStep> {
@@ -96,8 +100,11 @@ pub(super) fn seal_becomes_plugin(
         ),
         advice: "Install the plugin, and try it on one standby. Then accept this difference.".to_owned(),
     };
-    (!is_built_in && crosses(from, to, Product::OpenBao, [2, 7, 0]))
-        .then(|| (format!("seal {seal}"), finding))
+    if !is_built_in && crosses(from, to, Product::OpenBao, [2, 7, 0]) {
+        Some((format!("seal {seal}"), finding))
+    } else {
+        None
+    }
 }
 
 /// A copy does not show whether the JWTs of real clients have an audience.
@@ -107,7 +114,10 @@ pub(super) fn roles_without_audience(
     old: Option<&Inventory>,
     names: &Names,
 ) -> Option<String> {
-    let old = old.filter(|_| crosses(from, to, Product::Vault, [1, 17, 0]))?;
+    if !crosses(from, to, Product::Vault, [1, 17, 0]) {
+        return None;
+    }
+    let old = old?;
     let without = old.of_kind(ResourceKind::Role).filter(|role| {
         let audiences = role.settings.get("bound_audiences");
         role.settings.get("role_type").and_then(Value::as_str) == Some("jwt")
@@ -115,7 +125,7 @@ pub(super) fn roles_without_audience(
     });
     let without: Vec<String> = without.map(|role| names.path(&role.full_path())).collect();
     let what = "Since Vault 1.17 a JWT with an audience is refused by roles without `bound_audiences`";
-    (!without.is_empty()).then(|| format!("{what}: {}.", without.join(", ")))
+    if without.is_empty() { None } else { Some(format!("{what}: {}.", without.join(", "))) }
 }
 
 #[cfg(test)]

@@ -15,7 +15,8 @@ const OUTPUT_BYTES_MAX: u64 = 64 << 10;
 /// Returns what the command prints. That is never shown, because it may be a key.
 pub fn run(command: &str, blob: &Blob, seal: &str) -> Result<Vec<u8>> {
     // Older releases stored the text that Azure returns.
-    let as_text = BASE64_URL_SAFE_NO_PAD.decode(blob.wrapped()).ok().filter(|_| seal == "azurekeyvault");
+    let as_text =
+        if seal == "azurekeyvault" { BASE64_URL_SAFE_NO_PAD.decode(blob.wrapped()).ok() } else { None };
     let wrapped = as_text.as_deref().unwrap_or(blob.wrapped());
     let run = || -> io::Result<_> {
         let mut child = Command::new("sh")

@@ -95,7 +95,11 @@ fn steps(failover: &Failover) -> Vec<Step> {
 fn redundant_beyond_ms(failover: &Failover) -> Option<f64> {
     let write_ms = failover.phases_ms.first_write?;
     let redundant_ms = failover.phases_ms.redundant?;
-    (write_ms > 0.0 && redundant_ms.is_finite() && redundant_ms > write_ms * FAR).then_some(redundant_ms)
+    if write_ms > 0.0 && redundant_ms.is_finite() && redundant_ms > write_ms * FAR {
+        Some(redundant_ms)
+    } else {
+        None
+    }
 }
 
 /// The parts of the bar: no leader, the new leader takes over, until the first write, and service without

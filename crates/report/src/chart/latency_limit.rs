@@ -17,5 +17,5 @@ pub fn promised_p99_us(result: &RunResult, load: &str) -> Option<(f64, String)> 
         Unit::S => bound.value * 1e6,
         _ => return None,
     };
-    (us > 0.0).then(|| (us, format!("p99 promised {}", row.target)))
+    if us > 0.0 { Some((us, format!("p99 promised {}", row.target))) } else { None }
 }

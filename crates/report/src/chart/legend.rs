@@ -30,7 +30,8 @@ fn places(entries: &[Entry], width: f64) -> Vec<(f64, f64)> {
     for entry in entries {
         let needed = SWATCH + 5.0 + text_width(entry.words);
         if x > 0.0 && x + needed > width {
-            (x, y) = (0.0, y + ROW);
+            x = 0.0;
+            y += ROW;
         }
         places.push((x, y));
         x += needed + 14.0;

@@ -155,7 +155,8 @@ fn latency(svg: &mut Svg, area: Area, x: &Linear, points: &[Bucket], promised: O
     let mut low = seen.iter().map(|point| point.p50_us.max(1.0)).fold(f64::INFINITY, f64::min);
     let mut high = seen.iter().map(|point| point.max_us).fold(1.0, f64::max);
     if let Some((us, _)) = &promised {
-        (low, high) = (low.min(*us), high.max(*us));
+        low = low.min(*us);
+        high = high.max(*us);
     }
     let y = Log::covering(low, high, area.bottom, area.top);
     latency_axis(svg, area, &y);

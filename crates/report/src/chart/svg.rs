@@ -184,17 +184,25 @@ impl Svg {
     }
 
     pub fn rect(&mut self, x: f64, y: f64, width: f64, height: f64, look: &Style) {
-        let [x, y, width, height] = [x, y, width.max(0.0), height.max(0.0)].map(number);
+        let x = number(x);
+        let y = number(y);
+        let width = number(width.max(0.0));
+        let height = number(height.max(0.0));
         self.shape(&format!("rect x=\"{x}\" y=\"{y}\" width=\"{width}\" height=\"{height}\""), look);
     }
 
     pub fn line(&mut self, from: (f64, f64), to: (f64, f64), look: &Style) {
-        let [x1, y1, x2, y2] = [from.0, from.1, to.0, to.1].map(number);
+        let x1 = number(from.0);
+        let y1 = number(from.1);
+        let x2 = number(to.0);
+        let y2 = number(to.1);
         self.shape(&format!("line x1=\"{x1}\" y1=\"{y1}\" x2=\"{x2}\" y2=\"{y2}\""), look);
     }
 
     pub fn circle(&mut self, x: f64, y: f64, radius: f64, look: &Style) {
-        let [x, y, radius] = [x, y, radius].map(number);
+        let x = number(x);
+        let y = number(y);
+        let radius = number(radius);
         self.shape(&format!("circle cx=\"{x}\" cy=\"{y}\" r=\"{radius}\""), look);
     }
 

@@ -103,7 +103,7 @@ pub fn seconds_per_point(result: &RunResult, picture: &ChartData, size: Size) ->
     let (from_ms, to_ms) = span_ms(result, picture)?;
     let seconds = ((to_ms - from_ms) / 1e3) as usize;
     let wide = super::buckets::seconds_per_bucket(seconds, load_panels::points_max(size));
-    (wide > 1).then_some(wide)
+    if wide > 1 { Some(wide) } else { None }
 }
 
 /// From the first to the last phase with load. Set-up and collection would only compress the rest.
@@ -113,7 +113,7 @@ fn span_ms(result: &RunResult, picture: &ChartData) -> Option<(f64, f64)> {
     let from = with_load().map(|phase| phase.start_ms).fold(f64::INFINITY, f64::min);
     let to = with_load().map(|phase| phase.end_ms).fold(0.0, f64::max);
     let (from, to) = if from < to { (from, to) } else { (0.0, picture.end_ms.max(result.duration_ms)) };
-    (from.is_finite() && to.is_finite() && to > from).then_some((from, to))
+    if from.is_finite() && to.is_finite() && to > from { Some((from, to)) } else { None }
 }
 
 fn phases(svg: &mut Svg, result: &RunResult, x: &Linear, bottom: f64) {
@@ -196,8 +196,9 @@ fn marks(svg: &mut Svg, fault: &FaultRow, place: Option<&(usize, Anchor)>, x: &L
     let line = Style::stroke(ColourRole::Fault, 1.3);
     let line = if fault.applied_ms.is_some() { line } else { line.dashed("2 3") };
     svg.line((at, label_top), (at, bottom), &line);
-    if let Some(healed_ms) =
-        fault.healed_ms.filter(|_| fault.applied_ms.is_some() && !fault.kind.is_one_shot())
+    if fault.applied_ms.is_some()
+        && !fault.kind.is_one_shot()
+        && let Some(healed_ms) = fault.healed_ms
     {
         let at = x.clamped(healed_ms);
         svg.line((at, label_top), (at, bottom), &Style::stroke(ColourRole::Fault, 1.0).dashed("4 3"));

@@ -20,7 +20,10 @@ const ROWS_MAX: usize = 40;
 /// `None` for fewer than two requests. `id` keeps the ids of several drawings apart.
 pub fn operations(operations: &[Operation], id: &str, size: Size) -> Option<String> {
     let shown = &operations[..operations.len().min(ROWS_MAX)];
-    let from_us = shown.iter().map(|op| op.sent_us).min().filter(|_| shown.len() > 1)?;
+    if shown.len() <= 1 {
+        return None;
+    }
+    let from_us = shown.iter().map(|op| op.sent_us).min()?;
     // A request without a response reaches to the right edge.
     let ends = shown.iter().map(|op| if is_open(op) { op.sent_us } else { op.done_us });
     let to_us = ends.max()?.max(from_us + 1);
@@ -74,7 +77,7 @@ fn look(svg: &mut Svg, op: &Operation) -> Style {
 /// digest tells values apart.
 fn words(op: &Operation) -> String {
     let value = || {
-        let digest = op.digest.as_deref().filter(|_| op.op.kv_version() == Some(1));
+        let digest = if op.op.kv_version() == Some(1) { op.digest.as_deref() } else { None };
         let shortened = digest.map(|digest| digest.chars().take(4).collect::<String>());
         shortened.map_or_else(|| "no version".to_owned(), |digest| format!("value {digest}"))
     };

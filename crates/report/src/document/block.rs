@@ -133,7 +133,11 @@ pub fn indented(columns: usize, block: Block) -> Block {
 
 /// Says what was cut from a list, if anything. `rest` is for example `outages in result.json`.
 pub fn more(total: usize, shown: usize, rest: &str) -> Option<Block> {
-    (total > shown).then(|| ParagraphKind::Small.text(format!("… {} more {rest}", total - shown)))
+    if total > shown {
+        Some(ParagraphKind::Small.text(format!("… {} more {rest}", total - shown)))
+    } else {
+        None
+    }
 }
 
 /// Running text. `+` joins texts.

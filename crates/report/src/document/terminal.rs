@@ -99,7 +99,8 @@ impl Writer {
             let word = fit(word, COLUMNS - indent - rest.len());
             if !line.is_empty() && indent + start.len() + line.width() + 1 + word.width() > COLUMNS {
                 self.line(indent, format!("{start}{}", self.paint(style, &line)));
-                (start, line) = (rest, String::new());
+                start = rest;
+                line = String::new();
             }
             line += if line.is_empty() { "" } else { " " };
             line += &word;

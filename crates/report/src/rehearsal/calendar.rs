@@ -87,8 +87,10 @@ fn time_line(calendar: &Calendar) -> Option<Block> {
         [Size::Wide, Size::Narrow].map(|size| chart::calendar(&calendar.scope, &drawn, size));
     let caption =
         Caption.text("A bar is the time that is left. A dot is a proven date, and a ring a computed one.");
-    (!drawn.is_empty())
-        .then(|| Main.titled("Time line", group![Block::Chart { wide, narrow }, caption, more]))
+    if drawn.is_empty() {
+        return None;
+    }
+    Some(Main.titled("Time line", group![Block::Chart { wide, narrow }, caption, more]))
 }
 
 fn body(calendar: &Calendar, format: Format) -> Block {

@@ -84,7 +84,7 @@ pub(super) fn in_short(clients: &ClientReport) -> Vec<String> {
             0 => String::new(),
             more => format!(", and {} more under \"Clients concerned\"", count(more as u64)),
         };
-        (!names.is_empty()).then(|| format!("{what}: {}{more}", names.join(", ")))
+        if names.is_empty() { None } else { Some(format!("{what}: {}{more}", names.join(", "))) }
     };
     [("Refused", &clients.losing), ("More access", &clients.gaining)].into_iter().filter_map(line).collect()
 }

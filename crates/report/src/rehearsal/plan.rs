@@ -68,7 +68,9 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
     }
     let untested: Vec<_> =
         report.not_tested.iter().filter(|it| !it.used_by.is_empty()).map(|it| &*it.what).collect();
-    lines.extend((!untested.is_empty()).then(|| format!("Not tested: {}.", untested.join("; "))));
+    if !untested.is_empty() {
+        lines.push(format!("Not tested: {}.", untested.join("; ")));
+    }
     list(lines.iter().map(|line| with_code(line, format)))
 }
 

@@ -72,7 +72,7 @@ pub(super) fn checks_by_verdict(checks: &[RestoreCheck]) -> Block {
     let with = |title, verdict| {
         let checks = checks.iter().filter(|check| check.verdict == verdict);
         let texts: Vec<_> = checks.map(|check| &check.text).collect();
-        (!texts.is_empty()).then(|| Main.titled(title, list(texts)))
+        if texts.is_empty() { None } else { Some(Main.titled(title, list(texts))) }
     };
     group![
         with("Failed", Verdict::Fail),

@@ -18,7 +18,9 @@ pub(super) fn details(whole: &RehearsalReport) -> Vec<Topic> {
     sections.extend(whole.change.iter().flat_map(lists));
     sections.extend(clients::log(whole).map(|log| log.ranked(Rank::Summary)));
     sections.extend([not_tested(report), attention(whole, is_upgrade)]);
-    sections.extend((is_upgrade && whole.plan.is_none()).then(|| way_back(report)));
+    if is_upgrade && whole.plan.is_none() {
+        sections.push(way_back(report));
+    }
     sections.extend(whole.change.as_ref().map(edits));
     sections.extend(clients::sections(whole));
     sections.extend(evidence::sections(whole));

@@ -35,14 +35,20 @@ fn timeline_note(result: &RunResult, picture: &ChartData, drawn: &ChartData) -> 
     let joined = chart::seconds_per_point(result, drawn, Size::Wide).map(|seconds| {
         format!("Each point joins {seconds} seconds; latencies are those of the worst second in it.")
     });
-    let crowded = chart::is_crowded(result).then(|| {
-        "Faults are marks above the nodes, and tall if they were not applied or not healed. Of roles that \
+    let crowded = if chart::is_crowded(result) {
+        Some("Faults are marks above the nodes, and tall if they were not applied or not healed. Of roles that \
          change too quickly to be drawn, the longest is shown."
-            .to_owned()
-    });
+            .to_owned())
+    } else {
+        None
+    };
     let shown = drawn.series.len();
     let loads = picture.series.len();
-    let left_out = (shown < loads).then(|| format!("Only the first {shown} of {loads} loads are drawn."));
+    let left_out = if shown < loads {
+        Some(format!("Only the first {shown} of {loads} loads are drawn."))
+    } else {
+        None
+    };
     joined.into_iter().chain(crowded).chain(left_out).collect::<Vec<_>>().join(" ")
 }
 
@@ -52,8 +58,10 @@ pub fn percentiles(result: &RunResult, picture: &ChartData) -> Option<Block> {
     let figures: Vec<_> = wide.into_iter().zip(narrow).map(figure).collect();
     let method = "Latency is measured from the planned send time of a request until its answer or timeout. \
                   All outcomes are included.";
-    (!figures.is_empty())
-        .then(|| Main.titled("Latency by percentile", group![Block::Grid(figures), Caption.text(method)]))
+    if figures.is_empty() {
+        return None;
+    }
+    Some(Main.titled("Latency by percentile", group![Block::Grid(figures), Caption.text(method)]))
 }
 
 pub fn failovers(result: &RunResult, most: usize) -> Option<Block> {
@@ -98,7 +106,7 @@ pub fn violation(violation: &Violation, id: &str) -> Option<Block> {
     let operations: Vec<Operation> = lines.filter_map(|line| serde_json::from_str(line).ok()).collect();
     let first = operations.first()?.key?;
     let one_secret = operations.iter().all(|op| op.key == Some(first));
-    one_secret.then(|| both(|size| chart::operations(&operations, id, size))).flatten()
+    if one_secret { both(|size| chart::operations(&operations, id, size)) } else { None }
 }
 
 pub fn ramps(result: &RunResult, picture: &ChartData) -> Option<Block> {
@@ -109,7 +117,8 @@ pub fn ramps(result: &RunResult, picture: &ChartData) -> Option<Block> {
             None => format!("{load}: no rate was sustained"),
         };
         let rows = stages.iter().map(|stage| {
-            let [rate, achieved] = [stage.rate, stage.achieved].map(three_digits);
+            let rate = three_digits(stage.rate);
+            let achieved = three_digits(stage.achieved);
             let outcome = if stage.holds { "sustained" } else { "failed" };
             row![rate, achieved, latency(stage.p99_us), percent(stage.error_percent), outcome]
         });
@@ -123,7 +132,7 @@ pub fn ramps(result: &RunResult, picture: &ChartData) -> Option<Block> {
         let table = Folded.titled(format!("{} stages", stages.len()), Table::new(&columns, rows));
         Sub.titled(title, group![both(|size| chart::ramp(result, &stages, index, size)), table])
     });
-    (!picture.ramp.is_empty()).then(|| Main.titled("Capacity", ramps))
+    if picture.ramp.is_empty() { None } else { Some(Main.titled("Capacity", ramps)) }
 }
 
 pub fn budget(result: &RunResult) -> Option<Block> {
@@ -170,15 +179,20 @@ pub fn growth(result: &RunResult) -> Option<Block> {
     let growth = result.growth()?;
     let figure = |(index, gauge): (usize, Gauge)| {
         let series: Vec<_> = growth.series.iter().filter(|series| series.gauge == gauge).collect();
-        series.iter().any(|series| series.points.iter().flatten().count() >= POINTS_MIN).then(|| {
+        if series.iter().any(|series| series.points.iter().flatten().count() >= POINTS_MIN) {
             let chart = Block::Svg(chart::growth(&format!("growth-{index}"), &series, growth.step_ms));
             let trends = each(grouped(series, |series| &series.note), |(note, alike)| trend(note, &alike));
-            (labels::capitalised(gauge.words()), group![chart, trends])
-        })
+            Some((labels::capitalised(gauge.words()), group![chart, trends]))
+        } else {
+            None
+        }
     };
     let figures: Vec<_> = Gauge::ALL.into_iter().enumerate().filter_map(figure).collect();
     let missing = each(&growth.not_measured, |what| Small.text(format!("Not measured: {what}.")));
-    (!figures.is_empty()).then(|| Main.titled("What the servers used", group![Block::Grid(figures), missing]))
+    if figures.is_empty() {
+        return None;
+    }
+    Some(Main.titled("What the servers used", group![Block::Grid(figures), missing]))
 }
 
 /// One line for the nodes that have the same note.

@@ -13,7 +13,9 @@ pub fn sections(result: &RunResult, picture: &ChartData) -> Block {
     let mut facts = environment(result, picture);
     let sources = result.objectives.iter().map(|row| row.source.as_str()).filter(|it| !it.is_empty());
     let sources: Vec<_> = sources.collect::<BTreeSet<_>>().into_iter().collect();
-    facts.extend((!sources.is_empty()).then(|| ("Promised by", sources.join(", "))));
+    if !sources.is_empty() {
+        facts.push(("Promised by", sources.join(", ")));
+    }
     let command = match result.command.as_str() {
         "" => Small.text("The result names no command."),
         command => Block::Command(command.to_owned()),
@@ -31,7 +33,7 @@ pub fn sections(result: &RunResult, picture: &ChartData) -> Block {
 }
 
 fn differences(result: &RunResult, picture: &ChartData) -> Option<Block> {
-    let settings = (!result.overrides.is_empty()).then(|| list(&result.overrides));
+    let settings = if result.overrides.is_empty() { None } else { Some(list(&result.overrides)) };
     if picture.deviations.is_empty() {
         return Some(Main.titled("Settings of this run", settings?));
     }

@@ -25,6 +25,8 @@ pub(super) fn section(differences: &[FileDifference]) -> Option<Block> {
         let details = format!("{}Not tested: {}.", place.unwrap_or_default(), difference.untested);
         (QuietBadge(Verdict::Inconclusive).text(mark).between("", " ") + done, Small.text(details))
     });
-    (!differences.is_empty())
-        .then(|| Main.titled("What differs from your files", Block::List(entries.collect())))
+    if differences.is_empty() {
+        return None;
+    }
+    Some(Main.titled("What differs from your files", Block::List(entries.collect())))
 }

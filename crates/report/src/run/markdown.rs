@@ -75,7 +75,7 @@ fn invariants(result: &RunResult) -> Option<Block> {
         (text, sections::violations(row, KINDS_MAX, EVIDENCE_LINES_MAX, "result.json"))
     });
     let body = group![Block::List(items.collect()), more(rows.len(), ROWS_MAX, "invariants in result.json")];
-    (!rows.is_empty()).then(|| Main.titled("Invariants", body))
+    if rows.is_empty() { None } else { Some(Main.titled("Invariants", body)) }
 }
 
 fn failovers(result: &RunResult) -> Option<Block> {
@@ -99,6 +99,9 @@ fn failovers(result: &RunResult) -> Option<Block> {
     let table = Table::new(&columns.map(|name| (name, Short)), rows);
     let all = Normal.text(notable::all_failovers(result, ROWS_MAX).unwrap_or_default());
     let body = group![table.out_of(result.failovers.len(), "failovers in result.json"), all];
-    (!result.failovers.is_empty())
-        .then(|| Main.titled("Failover, from the moment the fault took effect", body))
+    if result.failovers.is_empty() {
+        None
+    } else {
+        Some(Main.titled("Failover, from the moment the fault took effect", body))
+    }
 }

@@ -61,7 +61,7 @@ pub fn html_with_differences(
 
 fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference], detail: Detail) -> String {
     let joins = result.faults.iter().filter(|fault| fault.kind == FaultKind::Join).count();
-    let nodes = (!picture.lanes.is_empty()).then_some(picture.lanes.len().saturating_sub(joins));
+    let nodes = if picture.lanes.is_empty() { None } else { Some(picture.lanes.len().saturating_sub(joins)) };
     let head = group![
         Normal.text(&result.summary),
         Lead.text(summary_sentence::sentence(result, nodes)),
@@ -124,7 +124,7 @@ fn faults(result: &RunResult, detail: Detail) -> Option<Block> {
     let rest =
         "faults in result.json; shown are those without effect or heal, and those with the longest outages";
     let table = Table::new(&columns, rows).out_of(result.faults.len(), rest);
-    (!result.faults.is_empty()).then(|| Sub.titled("Faults", table))
+    if result.faults.is_empty() { None } else { Some(Sub.titled("Faults", table)) }
 }
 
 fn objectives(result: &RunResult, detail: Detail) -> Block {
@@ -140,7 +140,10 @@ fn objectives(result: &RunResult, detail: Detail) -> Block {
             if row.has_limit { badge(row.verdict, row.gating) } else { Muted.text(row.verdict_word) },
         ];
         let group = if row.gating { "These decide the verdict" } else { "Shown for information" };
-        Row { group: (previous.replace(row.gating) != Some(row.gating)).then_some(group), ..cells }
+        Row {
+            group: if previous.replace(row.gating) != Some(row.gating) { Some(group) } else { None },
+            ..cells
+        }
     });
     let columns = ["Objective", "Limit", "Measured", "Verdict"].map(|name| (name, Short));
     let nothing = "Nothing was judged: the run left no data for any objective or invariant.";
@@ -161,7 +164,11 @@ fn parts(row: &result_rows::Row, detail: Detail) -> Option<Block> {
     let table = Table::new(&[Prose, Number, Short, Number, Short].map(|shape| ("", shape)), rows)
         .layout(Layout::Parts)
         .out_of(row.parts.len(), "parts in result.json; those that did not pass are shown first");
-    (!row.parts.is_empty()).then(|| Folded.titled(counted(table.rows.len() as u64, "part"), table))
+    if row.parts.is_empty() {
+        None
+    } else {
+        Some(Folded.titled(counted(table.rows.len() as u64, "part"), table))
+    }
 }
 
 fn decides(gating: bool) -> Text {
@@ -176,8 +183,11 @@ fn invariant(row: &InvariantRow, detail: Detail) -> Block {
             + example.code().map(|code| Code.text(format!(" code: {code}"))).unwrap_or_default()
             + " "
             + example.known.as_ref().map(|id| Tag.text(format!("known: {id}"))).unwrap_or_default();
-        let chart =
-            (index < detail.drawn_kinds).then(|| charts::violation(example, &format!("{}-{index}", row.id)));
+        let chart = if index < detail.drawn_kinds {
+            Some(charts::violation(example, &format!("{}-{index}", row.id)))
+        } else {
+            None
+        };
         let lines = &example.evidence;
         let evidence = group![
             Block::Evidence(lines.iter().take(detail.evidence_lines).cloned().collect()),
@@ -212,7 +222,7 @@ fn errors(picture: &ChartData) -> Option<Block> {
     let legend =
         "Failed: the request certainly had no effect. Unknown: it may have taken effect, now or later.";
     let body = group![Table::new(&columns, rows).cut(ROWS_MAX, "kinds were left out"), Caption.text(legend)];
-    (!picture.errors.is_empty()).then(|| Main.titled("Errors by kind", body))
+    if picture.errors.is_empty() { None } else { Some(Main.titled("Errors by kind", body)) }
 }
 
 fn load(result: &RunResult) -> Option<Block> {
@@ -228,5 +238,5 @@ fn load(result: &RunResult) -> Option<Block> {
     columns.extend(["Planned", "Sent", "Ok", "Failed", "Unknown"].map(|name| (name, Number)));
     columns.extend(["p50", "p90", "p99", "p99.9", "Max", "Send lag p99"].map(|name| (name, Number)));
     let table = Table::new(&columns, rows).layout(Layout::Compact).cut(ROWS_MAX, "rows in result.json");
-    (!result.load.is_empty()).then(|| Main.titled("Load", table))
+    if result.load.is_empty() { None } else { Some(Main.titled("Load", table)) }
 }

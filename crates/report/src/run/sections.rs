@@ -42,7 +42,11 @@ pub fn alerts(result: &RunResult, most: usize, rules_max: usize) -> Option<Block
         let intro = "Each outage and each node that was down or sealed, with the alerts that reported it.";
         body = group![Normal.text(intro), alerts::incident_table(result, most), Sub.titled("Rules", body)];
     }
-    (result.alerts.len() + alerts::incidents(result).len() > 0).then(|| Main.titled("Alerts", body))
+    if result.alerts.len() + alerts::incidents(result).len() > 0 {
+        Some(Main.titled("Alerts", body))
+    } else {
+        None
+    }
 }
 
 pub fn unexercised(result: &RunResult, most: usize) -> Option<Block> {
@@ -50,12 +54,12 @@ pub fn unexercised(result: &RunResult, most: usize) -> Option<Block> {
     let items =
         rows.iter().take(most).map(|(id, reason)| Code.text(id) + Muted.text(reason).between(": ", ""));
     let body = group![list(items), more(rows.len(), most, "of them in result.json")];
-    (!rows.is_empty()).then(|| Sub.titled("Not tested by this scenario", body))
+    if rows.is_empty() { None } else { Some(Sub.titled("Not tested by this scenario", body)) }
 }
 
 pub fn actions(result: &RunResult, most: usize) -> Option<Block> {
     let table = Table::new(&actions::COLUMNS, actions::rows(result)).cut(most, "actions in result.json");
-    (!result.actions.is_empty()).then(|| Sub.titled("Actions", table))
+    if result.actions.is_empty() { None } else { Some(Sub.titled("Actions", table)) }
 }
 
 pub fn outages(result: &RunResult, most: usize) -> Option<Block> {
@@ -74,7 +78,7 @@ pub fn outages(result: &RunResult, most: usize) -> Option<Block> {
     ];
     let table = Table::new(&columns, rows)
         .out_of(result.outages.len(), "outages in result.json; the longest are shown");
-    (!result.outages.is_empty()).then(|| Main.titled("Outages", table))
+    if result.outages.is_empty() { None } else { Some(Main.titled("Outages", table)) }
 }
 
 pub fn network(result: &RunResult, most: usize, links_max: usize) -> Option<Block> {
@@ -82,14 +86,14 @@ pub fn network(result: &RunResult, most: usize, links_max: usize) -> Option<Bloc
     let links = network::links(result);
     let method = "Measured with probe packets that Vaultquake sends in one direction between two nodes, not \
                   through the servers: how many arrived, and their median delay.";
-    let method = (!links.is_empty()).then(|| Small.text(method));
+    let method = if links.is_empty() { None } else { Some(Small.text(method)) };
     let body = group![
         each(sentences.iter().take(most), |sentence| Normal.text(sentence)),
         more(sentences.len(), most, "network faults in result.json"),
         Table::new(&network::LINK_COLUMNS, links).cut(links_max, "links in result.json"),
         method,
     ];
-    (!sentences.is_empty()).then(|| Main.titled("Network: requested and measured", body))
+    if sentences.is_empty() { None } else { Some(Main.titled("Network: requested and measured", body)) }
 }
 
 pub fn stale_reads(result: &RunResult, most: usize) -> Option<Block> {
@@ -98,7 +102,11 @@ pub fn stale_reads(result: &RunResult, most: usize) -> Option<Block> {
     let meaning = "A read is stale if a newer version of its key had been acknowledged before the read was \
                    sent. Followers may return stale data, so this is shown but breaks no promise.";
     let body = group![table, Caption.text(meaning)];
-    (!result.stale_reads.is_empty()).then(|| Main.titled("Reads from nodes that were cut off", body))
+    if result.stale_reads.is_empty() {
+        None
+    } else {
+        Some(Main.titled("Reads from nodes that were cut off", body))
+    }
 }
 
 /// The kinds of violations in a row, each with its code and the first lines of its evidence. `place` has the

@@ -55,12 +55,12 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
                 counted(others.len() as u64, "more row")
             ))),
         ];
-    let table = (!deciding.is_empty()).then(|| table(deciding, ' '));
+    let table = if deciding.is_empty() { None } else { Some(table(deciding, ' ')) };
     render(&group![head(result), Block::Gap, table, indented(2, details)], colour)
 }
 
 fn listed(heading: &str, ids: &[&str]) -> Option<Block> {
-    (!ids.is_empty()).then(|| Normal.text(format!("{heading}: {}.", ids.join(", "))))
+    if ids.is_empty() { None } else { Some(Normal.text(format!("{heading}: {}.", ids.join(", ")))) }
 }
 
 /// One line for each excuse, but for `not-under-test`, which the table shows.

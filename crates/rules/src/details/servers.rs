@@ -126,6 +126,6 @@ impl StartLimit {
     /// The time after which systemd gives up, if each start fails after `run`.
     pub fn gives_up_after(self, run: Span) -> Option<Span> {
         let total = (self.pause.0 + run.0).checked_mul(self.burst)?;
-        (total < self.interval.0).then(|| Span::from_secs(total.as_secs().max(1)))
+        if total < self.interval.0 { Some(Span::from_secs(total.as_secs().max(1))) } else { None }
     }
 }

@@ -19,6 +19,9 @@ fn check(context: &Context) -> Option<Finding> {
         "Autopilot removes a node that is away for more than {wait}, and it must then be wiped to join \
          again."
     );
-    (context.storage() == "raft" && membership.min_quorum? < context.nodes())
-        .then(|| context.report_at(what, membership.autopilot.clone()).shown_by(Event::NodeAway))
+    if context.storage() == "raft" && membership.min_quorum? < context.nodes() {
+        Some(context.report_at(what, membership.autopilot.clone()).shown_by(Event::NodeAway))
+    } else {
+        None
+    }
 }

@@ -44,6 +44,9 @@ fn by_commands(context: &Context) -> Option<Finding> {
     let kept = context.read(context.details.backup.kept.as_ref()?);
     let what =
         format!("Backups stay {}, and no file copies them, so they are lost with it.", kept.value.phrase());
-    (kept.value != Kept::OnNode || matches!(context.storage(), "raft" | "file"))
-        .then(|| context.report(what, &kept.place))
+    if kept.value != Kept::OnNode || matches!(context.storage(), "raft" | "file") {
+        Some(context.report(what, &kept.place))
+    } else {
+        None
+    }
 }

@@ -17,7 +17,7 @@ fn of_file(context: &Context) -> Option<Finding> {
     let jobs = context.most_frequent_backup_jobs();
     let file = jobs.first().filter(|job| job.flaws.has_fixed_file_name)?.file.as_ref()?;
     let is_shared = jobs.iter().all(|job| job.file.as_ref().is_some_and(|other| other.value == file.value));
-    (is_shared && !context.details.backup.are_copied).then(|| context.finding(&file.place))
+    if is_shared && !context.details.backup.are_copied { Some(context.finding(&file.place)) } else { None }
 }
 
 fn of_object(context: &Context) -> Option<Finding> {

@@ -21,6 +21,9 @@ fn check(context: &Context) -> Option<Finding> {
         "nginx avoids a node for {} after it failed, also when it is the last one.",
         nginx.returns_after
     );
-    (nginx.returns_after >= LONG)
-        .then(|| context.report_at(what, nginx.check_place.clone()).shown_by(Event::AllRestart))
+    if nginx.returns_after >= LONG {
+        Some(context.report_at(what, nginx.check_place.clone()).shown_by(Event::AllRestart))
+    } else {
+        None
+    }
 }

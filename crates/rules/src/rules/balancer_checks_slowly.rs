@@ -29,7 +29,10 @@ fn check(context: &Context) -> Option<Finding> {
     let what = format!(
         "{name} needs up to {drops_after} to drop a dead node, and {returns_after} to take a new one."
     );
-    is_slow.then(|| {
-        context.report_at(what, balancer.servers_place.clone()).advising(quicker).shown_by(Event::LeaderLost)
-    })
+    if !is_slow {
+        return None;
+    }
+    Some(
+        context.report_at(what, balancer.servers_place.clone()).advising(quicker).shown_by(Event::LeaderLost),
+    )
 }

@@ -18,6 +18,9 @@ fn check(context: &Context) -> Option<Finding> {
     let nodes = usize::from(context.nodes());
     let what =
         format!("{name} lists {listed} of the {nodes} nodes, so it has no way to a leader among the others.");
-    (listed < nodes)
-        .then(|| context.report_at(what, balancer.servers_place.clone()).shown_by(Event::LeaderLost))
+    if listed < nodes {
+        Some(context.report_at(what, balancer.servers_place.clone()).shown_by(Event::LeaderLost))
+    } else {
+        None
+    }
 }

@@ -40,7 +40,7 @@ fn in_an_outage(context: &Context) -> Vec<Finding> {
         let finding =
             context.report(format!("{} exits {when}{then}.", client.name), &exit.place).with_harm(harm);
         Some(Finding {
-            shown_by: (exit.value <= IN_A_DRILL).then_some(Event::AllRestart),
+            shown_by: if exit.value <= IN_A_DRILL { Some(Event::AllRestart) } else { None },
             ..finding.advising(advice)
         })
     })

@@ -31,7 +31,10 @@ fn check(context: &Context) -> Vec<Finding> {
         let verb = if left.is_negative() { "expired" } else { "expires" };
         let what =
             format!("The certificate of the {owner} at {of} {verb} on {}.", expires.strftime("%Y-%m-%d"));
-        (left < SOON && (is_overdue || life > SHORT_LIFE))
-            .then(|| context.report(what, &api_place(of)).with_harm(harm))
+        if left < SOON && (is_overdue || life > SHORT_LIFE) {
+            Some(context.report(what, &api_place(of)).with_harm(harm))
+        } else {
+            None
+        }
     }))
 }

@@ -13,7 +13,8 @@ pub const RULE: Rule = Rule {
 
 fn of_cluster(context: &Context) -> Option<Finding> {
     let leases = context.record?.size.leases.filter(|leases| f64::from(*leases) > LEASES_MAX)?;
-    let [leases, limit] = [leases.into(), LEASES_MAX as u64].map(thousands);
+    let leases = thousands(leases.into());
+    let limit = thousands(LEASES_MAX as u64);
     let what = format!("The cluster has {leases} leases, and the server warns from {limit} on.");
     Some(context.report(what, &api_place("sys/metrics")))
 }

@@ -20,6 +20,9 @@ fn check(context: &Context) -> Option<Finding> {
         "The alert {name} cannot fire for a node that restarts sealed: it waits {wait}, and Vault reports \
          `vault_core_unsealed` only for the shorter `prometheus_retention_time`."
     );
-    (expires && context.product() != Some(Product::OpenBao))
-        .then(|| context.report_at(what, [place.clone(), metrics.place.clone()]))
+    if expires && context.product() != Some(Product::OpenBao) {
+        Some(context.report_at(what, [place.clone(), metrics.place.clone()]))
+    } else {
+        None
+    }
 }

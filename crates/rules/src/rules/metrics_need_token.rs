@@ -19,8 +19,11 @@ fn check(context: &Context) -> Option<Finding> {
         "The alert {} cannot fire, because a sealed node cannot check the token of a scrape.",
         alert.name
     );
-    (metrics.needs_token && context.alerts_on("up").next().is_none())
-        .then(|| context.report_at(what, [alert.place.clone(), metrics.place.clone()]))
+    if metrics.needs_token && context.alerts_on("up").next().is_none() {
+        Some(context.report_at(what, [alert.place.clone(), metrics.place.clone()]))
+    } else {
+        None
+    }
 }
 
 /// The quickest alert for a sealed node, if all of them need that node to deliver a 0.

@@ -12,6 +12,8 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    (!context.record?.has_leader?)
-        .then(|| context.report("The cluster had no leader when it was read.", &api_place("sys/leader")))
+    if context.record?.has_leader? {
+        return None;
+    }
+    Some(context.report("The cluster had no leader when it was read.", &api_place("sys/leader")))
 }

@@ -14,9 +14,9 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let record = context.record.filter(|record| record.members.len() > 1)?;
-    record
-        .nodes
-        .iter()
-        .any(|node| node.has_retry_join == Some(false))
-        .then(|| context.finding(&api_place(CONFIGURATION)))
+    if record.nodes.iter().any(|node| node.has_retry_join == Some(false)) {
+        Some(context.finding(&api_place(CONFIGURATION)))
+    } else {
+        None
+    }
 }

@@ -33,7 +33,11 @@ fn versions(context: &Context) -> Option<Finding> {
     let what =
         format!("The nodes run the versions {}, so a failover can change the version.", all.join(" and "));
     let advice = "Finish the upgrade. `rehearse --to` tries it, and lists the steps.";
-    (all.len() > 1).then(|| context.report(what, &api_place("sys/ha-status")).advising(advice))
+    if all.len() > 1 {
+        Some(context.report(what, &api_place("sys/ha-status")).advising(advice))
+    } else {
+        None
+    }
 }
 
 fn reported_options(context: &Context) -> Option<Finding> {

@@ -14,7 +14,10 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Vec<Finding> {
     rotation_stops_server::for_rotations(context, |rotation| {
-        (rotation.effect == RotationEffect::Other(LogRotation::CopyTruncate))
-            .then(|| context.finding(&rotation.place))
+        if rotation.effect == RotationEffect::Other(LogRotation::CopyTruncate) {
+            Some(context.finding(&rotation.place))
+        } else {
+            None
+        }
     })
 }

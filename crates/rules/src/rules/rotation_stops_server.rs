@@ -43,7 +43,10 @@ pub fn for_rotations(context: &Context, check: impl Fn(&AuditRotation) -> Option
         .rotations
         .iter()
         .filter_map(|rotation| {
-            Some(Finding { shown_by: rotation.is_drilled.then_some(Event::LogRotated), ..check(rotation)? })
+            Some(Finding {
+                shown_by: if rotation.is_drilled { Some(Event::LogRotated) } else { None },
+                ..check(rotation)?
+            })
         })
         .collect::<Vec<_>>()
 }

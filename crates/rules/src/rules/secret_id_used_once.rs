@@ -19,7 +19,7 @@ fn check(context: &Context) -> Vec<Finding> {
         let expires_in_a_drill =
             role.token_ttl.is_some_and(|ttl| !ttl.0.is_zero() && ttl <= client_exits::IN_A_DRILL);
         Some(Finding {
-            shown_by: expires_in_a_drill.then_some(Event::AllRestart),
+            shown_by: if expires_in_a_drill { Some(Event::AllRestart) } else { None },
             ..context.report(what, &role.place)
         })
     })

@@ -13,5 +13,9 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    (!context.restarts()?).then(|| context.report_at(RULE.summary, context.place_of(FactName::Restarts)))
+    if context.restarts()? {
+        None
+    } else {
+        Some(context.report_at(RULE.summary, context.place_of(FactName::Restarts)))
+    }
 }

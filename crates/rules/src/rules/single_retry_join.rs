@@ -16,5 +16,9 @@ fn check(context: &Context) -> Option<Finding> {
     let mut places: Vec<_> =
         context.options().nodes.iter().filter_map(|node| node.single_join.clone()).collect();
     places.dedup();
-    (!places.is_empty() && context.nodes() > 2).then(|| context.report_at(RULE.summary, places))
+    if !places.is_empty() && context.nodes() > 2 {
+        Some(context.report_at(RULE.summary, places))
+    } else {
+        None
+    }
 }

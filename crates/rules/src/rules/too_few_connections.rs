@@ -31,5 +31,5 @@ fn check(context: &Context) -> Option<Finding> {
         "The servers may open {wanted} connections, more than PostgreSQL allows, and requests beyond that \
          fail."
     );
-    (limit.value < wanted).then(|| context.report(what, &limit.place).with_harm(harm))
+    if limit.value < wanted { Some(context.report(what, &limit.place).with_harm(harm)) } else { None }
 }

@@ -18,6 +18,9 @@ fn check(context: &Context) -> Option<Finding> {
     let what = format!(
         "One zone holds {in_one_zone} of the {nodes} servers, so the cluster stops while that zone is down."
     );
-    (nodes > needed && nodes - in_one_zone < needed)
-        .then(|| context.report_at(what, context.place_of(FactName::Zones)).shown_by(Event::ZoneLost))
+    if nodes > needed && nodes - in_one_zone < needed {
+        Some(context.report_at(what, context.place_of(FactName::Zones)).shown_by(Event::ZoneLost))
+    } else {
+        None
+    }
 }

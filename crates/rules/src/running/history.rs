@@ -75,6 +75,9 @@ impl History {
         use Event::*;
         let is_visible = event == LeaderLost
             || self.sees_all_nodes && matches!(event, LeaderHung | FollowerLost | AllRestart | NodeSealed);
-        is_visible.then(|| self.incidents.iter().filter(|incident| incident.event == Some(event)).count())
+        if !is_visible {
+            return None;
+        }
+        Some(self.incidents.iter().filter(|incident| incident.event == Some(event)).count())
     }
 }

@@ -211,7 +211,7 @@ impl Record {
         if node.store_disk() == Some(disk) {
             Some("the store")
         } else {
-            logs.any(|log| node.disk_of(log) == Some(disk)).then_some("the audit log")
+            if logs.any(|log| node.disk_of(log) == Some(disk)) { Some("the audit log") } else { None }
         }
     }
 

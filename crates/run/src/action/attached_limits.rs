@@ -24,9 +24,12 @@ pub fn refusal(scenario: &Scenario, names: &Names) -> Option<String> {
         _ => false,
     };
     let command = scenario.actions.iter().find(|action| action.program().is_some());
-    let of_commands = command
-        .filter(|_| scenario.actions.iter().any(grants))
-        .map(|run| format!("`{}` is refused: another action changes what its token may do", run.words()));
+    let of_commands = if scenario.actions.iter().any(grants) {
+        command
+            .map(|run| format!("`{}` is refused: another action changes what its token may do", run.words()))
+    } else {
+        None
+    };
     of_actions.chain(of_expectations).chain(of_commands).next()
 }
 
@@ -54,7 +57,7 @@ fn refused(action: &Action, names: &Names) -> Option<&'static str> {
         ActionKind::Write { path, .. } | ActionKind::Delete { path } => is_ours(&names.fill(path), names),
         ActionKind::Policy { name, .. } => names.fill(name).starts_with(&names.prefix),
     };
-    (!fits).then_some(ONLY_OURS)
+    if fits { None } else { Some(ONLY_OURS) }
 }
 
 /// The setup of a request, which has the limits of actions.
@@ -81,7 +84,7 @@ pub fn request_refusal(request: &RequestSpec, names: &Names) -> Option<String> {
         _ => is_ours(&path, names) && !path.starts_with("sys/"),
     };
     let refused_setup = setup_actions(request).into_iter().find(|action| refused(action, names).is_some());
-    let words = (!is_allowed).then(|| format!("{} {}", request.method.name(), request.path));
+    let words = if is_allowed { None } else { Some(format!("{} {}", request.method.name(), request.path)) };
     words.or(refused_setup.map(|action| action.words())).map(|words| {
         format!(
             "`{words}` is refused: on an attached cluster, the load reaches only the mounts of the run; let \

@@ -30,7 +30,7 @@ pub async fn clean_cluster(file: &AttachFile) -> Result<Cleaned, CleanError> {
     match (identities.await, refusal) {
         (Ok((removed, left)), refusal) if refusal.is_none() || !removed.is_empty() => {
             cleaned.did.extend(removed.iter().map(|name| format!("removed the entity {name}")));
-            let refusal = refusal.filter(|_| !left.is_empty());
+            let refusal = if left.is_empty() { None } else { refusal };
             cleaned
                 .trouble
                 .extend(refusal.map(|reason| format!("mounts or policies of runs are left: {reason}")));

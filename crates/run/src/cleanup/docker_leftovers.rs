@@ -68,7 +68,9 @@ async fn clean_found(engine: &Engine, found: Vec<LabelledObject>, cleaned: &mut 
         match unclear {
             None => {
                 let (removed, error) = engine.remove_ours(&all).await;
-                cleaned.did.extend((!removed.is_empty()).then(|| format!("removed {}", removed.join(", "))));
+                if !removed.is_empty() {
+                    cleaned.did.push(format!("removed {}", removed.join(", ")));
+                }
                 cleaned.trouble.extend(error);
             }
             Some(None) => {}

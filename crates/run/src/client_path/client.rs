@@ -62,8 +62,12 @@ pub(super) async fn start(
     let own = create_login(&client.id, setting, leader, role, is_own || config.needs_token).await;
     let own = own.context("its login cannot be created")?;
     let mut files = vec![(ROLE_ID_FILE, own.role_id.as_str()), (SECRET_ID_FILE, &own.secret_id)];
-    files.extend(config.needs_token.then_some((LOGIN_TOKEN_FILE, own.token.as_str())));
-    files.extend((!is_own).then_some((CONFIG, config.text.as_str())));
+    if config.needs_token {
+        files.push((LOGIN_TOKEN_FILE, own.token.as_str()));
+    }
+    if !is_own {
+        files.push((CONFIG, config.text.as_str()));
+    }
     let folder = setting.folder(&client.id, Some(trust), &files)?;
 
     let mut command = command_of(&client.program)?;
@@ -76,13 +80,13 @@ pub(super) async fn start(
         command.args([client.kind.name(), "-config", CONFIG]).current_dir(&folder);
         command.env_remove("VAULT_TOKEN").env_remove("BAO_TOKEN");
     }
-    let listener = (!is_own).then(|| trust.service(&client.id, &format!("http://{listen}"))).transpose()?;
-    let delivery = match listener.as_ref().filter(|_| client.kind == ClientKind::Proxy) {
-        Some(listener) => {
+    let listener = if !is_own { Some(trust.service(&client.id, &format!("http://{listen}"))?) } else { None };
+    let delivery = match listener.as_ref() {
+        Some(listener) if client.kind == ClientKind::Proxy => {
             let proxy = Client::new(&listener.endpoint)?;
             Delivery::Listener { proxy: Box::new(proxy), adds_token: config.adds_token }
         }
-        None => Delivery::File(folder.join(SECRET_FILE)),
+        _ => Delivery::File(folder.join(SECRET_FILE)),
     };
     let secrets =
         Credentials { tenants: [&setting.access.tenants[..], &[own]].concat(), ..setting.access.clone() };

@@ -82,7 +82,9 @@ impl PodSetup {
             files.push((name.to_owned(), read_text(path)?));
             connection.push((option, json!(format!("../tls/{name}"))));
         }
-        connection.extend(file.tls_skip_verify.then_some(("tls_skip_verify", json!(true))));
+        if file.tls_skip_verify {
+            connection.push(("tls_skip_verify", json!(true)));
+        }
         connection.extend(file.namespace.as_ref().map(|name| ("namespace", json!(name))));
         let log = setting.private.join("applications.log");
         let (hook, account) = PodHook::start(command, program, log, files).await?;
@@ -126,7 +128,9 @@ impl PodSetup {
         let name =
             setting.attached.and_then(|(file, _)| file.tls_server_name.as_ref()).unwrap_or(&endpoint.host);
         let mut connection = self.connection.clone();
-        connection.extend((scheme == "https").then(|| ("tls_server_name", json!(name))));
+        if scheme == "https" {
+            connection.push(("tls_server_name", json!(name)));
+        }
 
         let nodes = nodes_with_token(setting)?;
         let mut role = role_options(&client.id, &client.approle, setting);

@@ -173,7 +173,8 @@ impl Watch {
         if let Subject::Pod(pods) = &self.subject {
             pods.remove(&pods.own).await;
         }
-        let silence = is_silent.then(|| "the files in its pod could no longer be read".to_owned());
+        let silence =
+            if is_silent { Some("the files in its pod could no longer be read".to_owned()) } else { None };
         let seen = match self.why_unwatched().or(silence) {
             Some(reason) => ClientSeen::Unwatched { reason },
             None => ClientSeen::Watched { awaited_ms, token_valid, errors: self.errors() },
@@ -249,7 +250,8 @@ impl Watch {
                     Content::Written(_) | Content::NoValue => {}
                 }
             }
-            (previous_ms, previous) = (began_ms, text);
+            previous_ms = began_ms;
+            previous = text;
             // A pod sets the pace itself.
             if let Subject::Process { .. } = self.subject {
                 sleep(LOOK_EVERY).await;
@@ -269,7 +271,9 @@ impl Watch {
             self.record(ClientSeen::NewToken);
             seen.token = token;
         }
-        if let Some(how) = self.exit().filter(|_| !seen.has_exited) {
+        if let Some(how) = self.exit()
+            && !seen.has_exited
+        {
             self.record(ClientSeen::Exited { how, errors: self.errors() });
             seen.has_exited = true;
         }

@@ -146,9 +146,11 @@ impl FaultContext {
 
     /// The KMS that faults can disturb, unless the cluster has migrated away from it.
     fn needed_kms(&self) -> Option<&SealKms> {
-        self.kms
-            .as_deref()
-            .filter(|_| self.cluster.seals().is_none_or(|seals| seals.current() == TargetSeal::Original))
+        if self.cluster.seals().is_none_or(|seals| seals.current() == TargetSeal::Original) {
+            self.kms.as_deref()
+        } else {
+            None
+        }
     }
 
     fn is_key_away(&self) -> bool {

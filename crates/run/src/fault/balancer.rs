@@ -37,7 +37,7 @@ impl BehindBalancer {
         for other in context.view.running().iter().filter(|other| !nodes.contains(other)) {
             others.extend(api.server_of(cluster, other).await?);
         }
-        let substitute = others.first().filter(|_| others.iter().all(|other| !other.is_up));
+        let substitute = if others.iter().all(|other| !other.is_up) { others.first() } else { None };
         for node in nodes {
             // A node that gets no requests is simply restarted.
             let server = api.server_of(cluster, node).await?;

@@ -277,7 +277,9 @@ pub(crate) fn for_run(
     haproxy: Option<crate::haproxy::RuntimeApi>,
     targets: ApplicationTargets,
 ) -> Box<dyn Fault> {
-    if let Some(handling) = step.balancer.filter(|_| step.controls_balancer()) {
+    if step.controls_balancer()
+        && let Some(handling) = step.balancer
+    {
         let inner = of_step(&Step { balancer: None, ..step.clone() });
         return Box::new(BehindBalancer::new(haproxy, handling, Some(inner)));
     }

@@ -134,7 +134,7 @@ impl FaultContext {
             configure(
                 seals,
                 node,
-                SealConfig { disabled: migration.disabled.filter(|_| is_down), ..migration },
+                SealConfig { disabled: if is_down { migration.disabled } else { None }, ..migration },
             )?;
         }
         let before = Credentials::clone(&self.keys());

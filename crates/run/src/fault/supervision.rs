@@ -9,7 +9,9 @@ use vaultquake_model::{Event, NodeId, RecoveryFailure};
 
 impl FaultContext {
     pub(super) async fn start_process(&self, node: &NodeId) -> Result<String, ClusterError> {
-        if let Some(server) = self.cluster.supervised(node).filter(|_| self.cluster.pid(node).is_none()) {
+        if let Some(server) = self.cluster.supervised(node)
+            && self.cluster.pid(node).is_none()
+        {
             let emptied = server.host.files.empty(&server.supervisor.emptied);
             emptied
                 .map_err(|error| ClusterError::Failed(format!("cannot empty a folder of {node}: {error}")))?;

@@ -61,7 +61,7 @@ impl Certified {
     fn renew(&self, validity: Validity) -> String {
         let way = *self.way.lock().unwrap();
         let folder = self.files.cert_file.parent().unwrap().join("foreign");
-        let foreign = (way == Way::OfAnother).then(|| RunCa::create(&folder).unwrap());
+        let foreign = if way == Way::OfAnother { Some(RunCa::create(&folder).unwrap()) } else { None };
         let ca = foreign.as_ref().unwrap_or(&self.ca);
         ca.renew(&self.files, "n1", Ipv4Addr::LOCALHOST.into(), validity).unwrap()
     }

@@ -69,7 +69,7 @@ impl Meaning {
 }
 
 pub fn domain(name: &str) -> Option<&str> {
-    name.split_once('.').filter(|_| !is_address(name)).map(|(_, domain)| domain)
+    if is_address(name) { None } else { name.split_once('.').map(|(_, domain)| domain) }
 }
 
 #[cfg(test)]

@@ -128,7 +128,9 @@ async fn watch(
                 if sources.extras.scrape.is_some() {
                     name_nodes(&prometheus, &mut now, &mut nodes).await;
                 }
-                if let Some(view) = view.filter(|_| sources.only_leader) {
+                if sources.only_leader
+                    && let Some(view) = view
+                {
                     // Prometheus needs seconds to drop a target, which is longer than a scaled rule waits.
                     let index = |instance: &str| view.ids().iter().position(|id| id.as_str() == instance);
                     now.retain(|alert| index(&alert.instance).is_none_or(|own| Some(own) == leader));
@@ -140,7 +142,8 @@ async fn watch(
                     early.iter_mut().for_each(|(key, has_lasted)| *has_lasted &= now.contains_key(key));
                 }
                 changes(&active, &now, seen_ms).into_iter().for_each(|event| journal.write(event));
-                (active, looks) = (now, looks + 1);
+                active = now;
+                looks += 1;
                 longest_gap_ms = longest_gap_ms.max(asked_ms - seen_ms);
                 seen_ms = asked_ms;
             }
@@ -159,7 +162,9 @@ async fn watch(
     });
     let mut failures = sources.failures.clone();
     // Without their metrics, the rules would only repeat that failure.
-    if let Some(review) = sources.review.as_ref().filter(|_| failures.is_empty()) {
+    if failures.is_empty()
+        && let Some(review) = &sources.review
+    {
         for rule in &rules {
             let mut own = early.iter().flatten().filter(|(key, _)| key.0 == rule.alert);
             // A fault may interrupt it. Only the state of a node is sure to be as before after the recovery.
@@ -248,7 +253,9 @@ async fn missing(
     let mut missing = BTreeSet::new();
     for Selector { metric, text } in rules.iter().flat_map(|rule| extras.selectors_behind(&rule.expr)) {
         if !metric.is_empty() && !there.contains(&metric) {
-            missing.extend((!extras.is_derived(&metric)).then_some(metric));
+            if !extras.is_derived(&metric) {
+                missing.insert(metric);
+            }
         } else if text != metric && !metric.starts_with("ALERTS") && !prometheus.has_series(&text).await? {
             missing.insert(text);
         }

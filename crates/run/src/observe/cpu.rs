@@ -96,7 +96,7 @@ impl Processes {
     fn waiting(pids: Vec<u32>) -> Option<Self> {
         let waited: BTreeMap<u32, f64> =
             pids.into_iter().filter_map(|pid| Some((pid, cpu::waited(pid).ok()?))).collect();
-        waited.values().any(|seconds| *seconds > 0.0).then_some(Self(waited))
+        if waited.values().any(|seconds| *seconds > 0.0) { Some(Self(waited)) } else { None }
     }
 
     /// The time since `before`. A new process counts in full. For one that has ended, only the last known

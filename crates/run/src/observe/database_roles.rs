@@ -38,7 +38,8 @@ pub async fn watch(database: Arc<Database>, journal: Journal) {
                 if !appeared.is_empty() || !gone.is_empty() {
                     journal.write(Event::DatabaseRoles { previous_ms: seen_ms, appeared, gone });
                 }
-                (there, seen_ms) = (roles, sent_ms);
+                there = roles;
+                seen_ms = sent_ms;
             }
             Err(error) => {
                 session = None;

@@ -164,8 +164,11 @@ impl Asking<'_> {
             else {
                 continue;
             };
-            let body =
-                serde_json::from_slice::<Body<Key>>(&response.body).ok().filter(|_| response.status == 200);
+            let body = if response.status == 200 {
+                serde_json::from_slice::<Body<Key>>(&response.body).ok()
+            } else {
+                None
+            };
             known = body.map(|body| body.data.latest_version).or(known);
             if known >= Some(self.engine.ciphertexts.key_version()) {
                 break;

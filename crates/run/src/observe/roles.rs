@@ -127,7 +127,7 @@ pub async fn watch(
         // resolution.
         let is_recorded =
             !view.is_long_run() || seen_ms - sampled_ms >= (CALM_EVERY - EVERY).as_secs_f64() * 1e3;
-        if let Some((applied, committed)) = indices.filter(|_| is_recorded) {
+        if is_recorded && let Some((applied, committed)) = indices {
             sampled_ms = seen_ms;
             samples.push((seen_ms, applied, committed));
         }

@@ -20,7 +20,7 @@ pub(super) fn prepare(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunE
         return Ok(());
     }
     // The tenants do not exist yet, but their names are known.
-    let tenant = (scenario.blueprint.tenants > 0).then(|| tenant_id(1));
+    let tenant = if scenario.blueprint.tenants > 0 { Some(tenant_id(1)) } else { None };
     let names = names(scenario, testbed, tenant);
     if let Some(what) = refusal(scenario, &names) {
         return Err(RunError::Unsupported { backend: "attach", what });

@@ -45,8 +45,8 @@ pub(super) async fn watch(
     let mut extras = scaled(&scenario.deployment.rules, expected.scale)?;
     let nodes = testbed.cluster.nodes().iter();
     let nodes: Vec<_> = nodes.map(|node| (node.id.as_str().to_owned(), node.endpoint.url.clone())).collect();
-    if let Some(remark) =
-        connection_remarks(testbed.cluster.nodes()).first().filter(|_| testbed.origin.hosts().is_none())
+    if testbed.origin.hosts().is_none()
+        && let Some(remark) = connection_remarks(testbed.cluster.nodes()).first()
     {
         return Err(RunError::SetUp(format!(
             "alerts are not supported here, because Prometheus connects directly and verifies certificates: \
@@ -58,7 +58,7 @@ pub(super) async fn watch(
         nodes: nodes[..nodes.len() - scenario.joining_nodes()].to_vec(),
         ca_file: ca_file.as_deref(),
         client: client.as_ref().map(|(certificate, key)| (certificate.as_path(), key.as_path())),
-        token: (!scenario.server.open_metrics).then_some(token),
+        token: if scenario.server.open_metrics { None } else { Some(token) },
         rules: &rules,
     };
     let private = absolute(folder.private()).map_err(setup_failed)?;

@@ -91,12 +91,12 @@ impl Members {
         }
         let counts =
             scenario.timeline.iter().find(|step| matches!(step.target, Target::Minority | Target::Majority));
-        match counts.filter(|_| named > self.voters) {
-            Some(step) => bail!(
+        match counts {
+            Some(step) if named > self.voters => bail!(
                 "`{}` would count the non-voters in {list} as voters: name the nodes in the scenario instead",
                 step.target
             ),
-            None => Ok(()),
+            _ => Ok(()),
         }
     }
 }

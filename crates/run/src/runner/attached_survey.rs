@@ -110,7 +110,10 @@ impl Survey {
                 Span(limit)
             );
         }
-        let Some(to) = to.filter(|_| upgrades) else { return Ok(()) };
+        if !upgrades {
+            return Ok(());
+        }
+        let Some(to) = to else { return Ok(()) };
         self.health
             .iter()
             .try_for_each(|(id, health)| check_upgrade(id, health, to, may_move, self.described_by))?;
@@ -138,7 +141,7 @@ fn removes_after(configuration: &Value, nodes: usize) -> Option<Duration> {
         configuration["cleanup_dead_servers"] == true && configuration["min_quorum"].as_u64()? < nodes as u64;
     let limit: jiff::SignedDuration =
         configuration["dead_server_last_contact_threshold"].as_str()?.parse().ok()?;
-    removes.then(|| limit.unsigned_abs())
+    if removes { Some(limit.unsigned_abs()) } else { None }
 }
 
 fn is_enterprise(health: &Value) -> bool {

@@ -44,7 +44,10 @@ pub fn refusal_if_attached(scenario: &Scenario) -> Option<String> {
 }
 
 pub(super) fn check_storage(scenario: &Scenario) -> Result<(), RunError> {
-    let Some(what) = first_change(scenario).filter(|_| !scenario.storage().is_raft()) else { return Ok(()) };
+    if scenario.storage().is_raft() {
+        return Ok(());
+    }
+    let Some(what) = first_change(scenario) else { return Ok(()) };
     Err(RunError::Unsupported { backend: "process", what: format!("{what} needs Raft storage") })
 }
 
@@ -110,7 +113,11 @@ fn lacking(state: &Value, running: &[NodeId], dead: DeadVoters) -> Option<String
     match running.iter().find(|id| !is_well(id.as_str())) {
         Some(id) => Some(format!("{id} is not")),
         None => {
-            (dead == DeadVoters::MustGo && voters.len() > running.len()).then(|| "a voter is dead".into())
+            if dead == DeadVoters::MustGo && voters.len() > running.len() {
+                Some("a voter is dead".into())
+            } else {
+                None
+            }
         }
     }
 }
@@ -145,8 +152,8 @@ mod tests {
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`kill: leader` without `heal_after`"));
         scenario.timeline[0].fault = FaultKind::Corrupt;
         assert!(refusal_if_attached(&scenario).unwrap().starts_with("`corrupt` would damage"));
-        (scenario.timeline[0].fault, scenario.timeline[0].to) =
-            (FaultKind::StepDown, Some(NodeId::new("n2")));
+        scenario.timeline[0].fault = FaultKind::StepDown;
+        scenario.timeline[0].to = Some(NodeId::new("n2"));
         assert!(refusal_if_attached(&scenario).unwrap().ends_with("remove `to`"));
     }
 }

@@ -45,7 +45,8 @@ pub(super) async fn start_another(
     let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&access.root_token);
     let (response, bytes) = snapshot::download(&operator).await.map_err(setup_failed)?;
     response.expect_success(snapshot::SNAPSHOT)?;
-    let running = scenario.timeline.iter().any(|step| step.source_runs).then_some((cluster, ports));
+    let running =
+        if scenario.timeline.iter().any(|step| step.source_runs) { Some((cluster, ports)) } else { None };
     let snapshot = folder.join("other.snap");
     put_whole(&snapshot, &bytes, 0o600).map_err(setup_failed)?;
     Ok(OtherCluster { snapshot: Box::new(snapshot), access, blueprint: blueprint.clone(), running })

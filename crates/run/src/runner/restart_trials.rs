@@ -76,9 +76,11 @@ async fn restart_leader(
         wait_until_healthy(cluster, &operator, token, within).await?;
         wait_until("the balancer has settled", within, EVERY, || async {
             let is_up = api.server_of(cluster, &leader.id).await?.is_none_or(|server| server.is_up);
-            (is_up && api.checks().await?.are_settled())
-                .then_some(())
-                .ok_or("a server changes its state".to_owned())
+            if is_up && api.checks().await?.are_settled() {
+                Ok(())
+            } else {
+                Err("a server changes its state".to_owned())
+            }
         })
         .await?;
         is_over.store(true, Ordering::Relaxed);
@@ -102,7 +104,10 @@ async fn longest_gap(balancer: &Endpoint, faults: &FaultContext, is_over: &Atomi
     while over_at.is_none_or(|over_at| served_at < over_at + STEADY_FOR) {
         over_at = over_at.or(is_over.load(Ordering::Relaxed).then(Instant::now));
         match client.post(PROBED, serde_json::json!({ "probe": true })).await {
-            Ok(_) => (longest, served_at) = (longest.max(served_at.elapsed()), Instant::now()),
+            Ok(_) => {
+                longest = longest.max(served_at.elapsed());
+                served_at = Instant::now();
+            }
             Err(error) if over_at.is_some_and(|at| at.elapsed() > faults.back_within) => {
                 bail!("the balancer does not serve after a restart of the leader: {error}")
             }

@@ -101,7 +101,8 @@ impl Restoring<'_> {
             // After the restore, a server asks for as many keys as before it.
             let seal = &mut scenario.blueprint.seal;
             let threshold = self.access.threshold as u8;
-            (seal.shares, seal.threshold) = (threshold, threshold);
+            seal.shares = threshold;
+            seal.threshold = threshold;
         }
         scenario.server.performance_multiplier = Some(1);
         scenario.deployment.hosts = Default::default();

@@ -70,8 +70,8 @@ impl Walk<'_> {
         let operator =
             self.take_steps(&mut rollback).await.explain(|error| without_credentials(&error.to_string()));
         rollback.error = operator.as_ref().err().map(Error::to_string);
-        if let Some(copied) =
-            self.run.testbed.origin.snapshot_copy().filter(|_| by == RollbackMethod::OldProgram)
+        if by == RollbackMethod::OldProgram
+            && let Some(copied) = self.run.testbed.origin.snapshot_copy()
         {
             copied.record_way_back(operator).await;
         }
@@ -89,8 +89,8 @@ impl Walk<'_> {
         if version != *self.run.request.server.version {
             bail!("the leader still has version {version}");
         }
-        if let Some(copied) =
-            self.run.testbed.origin.snapshot_copy().filter(|_| rollback.by == RollbackMethod::Snapshot)
+        if rollback.by == RollbackMethod::Snapshot
+            && let Some(copied) = self.run.testbed.origin.snapshot_copy()
         {
             copied.check_restored(&operator).await?;
         }

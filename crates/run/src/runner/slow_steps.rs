@@ -36,11 +36,13 @@ pub(super) async fn noting_quotas<T>(
     let mut noted = 0;
     let note = || {
         let refusals: u64 = nodes.iter().map(|node| node.endpoint.quota_refusals()).sum();
-        (refusals > std::mem::replace(&mut noted, refusals)).then(|| {
-            format!(
+        if refusals > std::mem::replace(&mut noted, refusals) {
+            Some(format!(
                 "slowing down: a quota has refused Vaultquake's own requests {refusals} times (status 429)"
-            )
-        })
+            ))
+        } else {
+            None
+        }
     };
     with_notes(progress, work, note).await
 }

@@ -120,10 +120,11 @@ impl Run<'_> {
             engine: &engine,
             mounts: &plan.mounts,
             operator_token: &faults.access.root_token,
-            leases: plan
-                .database
-                .as_ref()
-                .filter(|_| scenario.load.iter().any(|load| load.workload.is_of_the_database())),
+            leases: if scenario.load.iter().any(|load| load.workload.is_of_the_database()) {
+                plan.database.as_ref()
+            } else {
+                None
+            },
             needs_person: faults.needs_person(),
             configured,
             journal,

@@ -17,25 +17,34 @@ pub(super) fn remarks(scenario: &Scenario, from: &Server, is_attached: bool) -> 
     let steps_down = scenario
         .possible_steps()
         .any(|step| step.fault == FaultKind::StepDown || step.hand_over == Some(HandOver::StepDown));
-    let against_advice = (scenario.replaces_versions() && from.is_vault() && steps_down).then_some(
-        "this scenario makes the leader step down during an upgrade; HashiCorp advises against that, and to \
+    let against_advice = if scenario.replaces_versions() && from.is_vault() && steps_down {
+        Some(
+            "this scenario makes the leader step down during an upgrade; HashiCorp advises against that, and to \
          stop the leader instead, as `upgrade/rolling` does",
-    );
-    let disabled = disables_migration(scenario, from, is_attached)
-        .then_some("automated upgrade migration is turned off, because the nodes are replaced one by one");
+        )
+    } else {
+        None
+    };
+    let disabled = if disables_migration(scenario, from, is_attached) {
+        Some("automated upgrade migration is turned off, because the nodes are replaced one by one")
+    } else {
+        None
+    };
     let is_plain = |step: &Step| step.fault.installs().is_some() && step.balancer.is_none();
     let meets_sealed_node = scenario.timeline.iter().any(is_plain)
         && scenario.deployment.client_path.balancers.iter().any(|own| !own.kind.is_nginx())
         && !scenario.blueprint.seal.kind.opens_itself()
         && !scenario.unseal_takes().0.is_zero();
-    let sealed = meets_sealed_node.then(|| {
-        format!(
+    let sealed = if meets_sealed_node {
+        Some(format!(
             "a node that needs key shares stays sealed for {} (`unseal_takes`), and the balancer may send \
              clients to it meanwhile; `balancer: wait` in the step starts it only once the balancer has \
              dropped it",
             scenario.unseal_takes()
-        )
-    });
+        ))
+    } else {
+        None
+    };
     against_advice.into_iter().chain(disabled).map(str::to_owned).chain(sealed).collect()
 }
 

@@ -91,10 +91,14 @@ impl Audit<'_> {
                 self.site
                     .account
                     .note([FileDifference::minor(done, "the options of devices that no stanza declares")]);
-                setup.added.extend(audit_stanza(device, self.collector).filter(|_| !self.is_by_api));
+                if !self.is_by_api {
+                    setup.added.extend(audit_stanza(device, self.collector));
+                }
                 audit_file(device)
             });
-            setup.files.extend((device.kind == AuditKind::File).then(|| host.files.outside(target)));
+            if device.kind == AuditKind::File {
+                setup.files.push(host.files.outside(target));
+            }
         }
         Ok(setup)
     }
@@ -127,7 +131,10 @@ impl Declared {
             .unwrap_or_default();
         let is_no_file =
             matches!(target.trim_start_matches("/dev/"), "stdout" | "stderr" | "discard" | "null");
-        (!is_no_file).then(|| Self { is_plain: option("prefix").is_none(), target, kind: kind.to_owned() })
+        if is_no_file {
+            return None;
+        }
+        Some(Self { is_plain: option("prefix").is_none(), target, kind: kind.to_owned() })
     }
 }
 

@@ -87,7 +87,10 @@ fn words(text: &str) -> impl Iterator<Item = Range<usize>> {
         let end = start + text[start..].find(|c| !is_part(c))?;
         let is_server_name =
             text[..start].trim_end_matches(['"', ' ', '\t', '=', ':']).ends_with("servername");
-        (is_bracketed || is_server_name || text[..start].ends_with("//") || text[end..].starts_with(':'))
-            .then_some(start..end)
+        if is_bracketed || is_server_name || text[..start].ends_with("//") || text[end..].starts_with(':') {
+            Some(start..end)
+        } else {
+            None
+        }
     })
 }

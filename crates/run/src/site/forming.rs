@@ -88,8 +88,8 @@ impl Forming<'_> {
         let first = &self.cluster.nodes()[..1];
         let node = &self.hosted.nodes[0];
         let configs = node.process.launch.lock().unwrap().configs.clone();
-        let files = configs.iter().rev().map(|path| node.process.host.files.outside(path));
-        let quick = files.filter(|_| !is_measured).find_map(|file| QuickStart::apply(&file));
+        let mut files = configs.iter().rev().map(|path| node.process.host.files.outside(path));
+        let quick = if is_measured { None } else { files.find_map(|file| QuickStart::apply(&file)) };
         self.cluster.start(&first[0].id).await?;
         let access = bootstrap::initialise_quickly(self.cluster, &first[0], seal, quick, progress).await?;
         self.hosted.site.account.note([FileDifference::minor(

@@ -66,7 +66,7 @@ impl HostedNodes {
                 .any(|listener| listener.body.is_on("tls_require_and_verify_client_cert"))
         };
         let client_certificate =
-            layout.nodes.iter().any(is_required).then_some((own.cert_file, own.key_file));
+            if layout.nodes.iter().any(is_required) { Some((own.cert_file, own.key_file)) } else { None };
         site.account.note(client_certificate.is_some().then(|| {
             let done = "Clients showed the certificate that a node's listener demands.";
             FileDifference::minor(done, "whether yours do")

@@ -64,7 +64,9 @@ fn read_first_host(scenario: &mut Scenario) -> Result<()> {
     if listed.is_empty() {
         listed.push(NodeHost::default());
     }
-    if let Some(config) = scenario.deployment.config.as_ref().filter(|_| listed[0].config.is_empty()) {
+    if let Some(config) = &scenario.deployment.config
+        && listed[0].config.is_empty()
+    {
         listed[0].config =
             read_server_config_texts(&config.paths)?.into_iter().map(ConfigFile::from).collect();
     }

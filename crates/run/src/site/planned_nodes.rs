@@ -17,7 +17,7 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<Planned
     let stated = stated.unwrap_or_else(of_hosts).to_lowercase();
     let is_stated = |name: &String| has_word(&stated, &name.to_lowercase());
     let has_files = hosts.first().is_some_and(|host| !host.config.is_empty());
-    let layout = has_files.then(|| Layout::new(hosts, count, |host| &host.config).ok()).flatten();
+    let layout = if has_files { Layout::new(hosts, count, |host| &host.config).ok() } else { None };
     let mut nodes: Vec<_> = (1..=count).map(PlannedNode::unnamed).collect();
     for (node, NodeLayout { names, config, .. }) in
         nodes.iter_mut().zip(layout.into_iter().flat_map(|it| it.nodes))
@@ -30,7 +30,8 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<Planned
         {
             let port = listener.address().and_then(|at| at.port).unwrap_or(8200);
             let in_url = if host.contains(':') { format!("[{host}]") } else { host.clone() };
-            (node.address, node.host) = (format!("{}://{in_url}:{port}", scheme(listener.body)), host);
+            node.address = format!("{}://{in_url}:{port}", scheme(listener.body));
+            node.host = host;
         }
         node.raft_id = config.node_id().filter(is_stated);
         node.has_retry_join =

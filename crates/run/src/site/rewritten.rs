@@ -83,8 +83,11 @@ fn compare(given: &[ConfigFile], ran: &str, split: fn(&str) -> Vec<Statement>) -
             .filter_map(|(kind, statements)| {
                 let keywords: BTreeSet<_> =
                     statements.iter().map(|own| format!("`{}`", own.keyword)).collect();
-                (!keywords.is_empty())
-                    .then(|| format!("{kind}: {}.", keywords.into_iter().collect::<Vec<_>>().join(", ")))
+                if keywords.is_empty() {
+                    None
+                } else {
+                    Some(format!("{kind}: {}.", keywords.into_iter().collect::<Vec<_>>().join(", ")))
+                }
             })
             .collect();
         if !done.is_empty() {
@@ -102,7 +105,7 @@ fn of_hcl(text: &str) -> Vec<Statement> {
     fn inside(block: &Hcl, context: &str, text: &str) -> Vec<Statement> {
         let mut found = Vec::new();
         // `method { type = "a" }` means the same as `method "a" { }`.
-        let kind = block.get("type").and_then(Hcl::text).filter(|_| block.entries().len() > 1);
+        let kind = if block.entries().len() > 1 { block.get("type").and_then(Hcl::text) } else { None };
         let context = &kind.iter().fold(context.to_owned(), |outer, kind| format!("{outer} {kind}"));
         for option in block.entries().into_iter().filter(|option| kind.is_none() || option.key != "type") {
             let keyword = option.name();

@@ -51,7 +51,9 @@ pub(super) fn writes(mut entry: &[u8]) -> Option<Vec<Write<'_>>> {
                 _ => {}
             }
         }
-        writes.extend(is_write.then_some(write));
+        if is_write {
+            writes.push(write);
+        }
     }
     Some(writes)
 }

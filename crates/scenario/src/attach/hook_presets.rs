@@ -64,7 +64,7 @@ pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
     let image = image.map(|image| format!(" --image {image}")).unwrap_or_default();
     let cuts = if *chaos_mesh { " --chaos-mesh" } else { "" };
     let drains = drain.map(|_| [HookName::Drain, HookName::HealDrain]).into_iter().flatten();
-    let loses = deletes_volumes.then_some(HookName::LoseVolume);
+    let loses = if *deletes_volumes { Some(HookName::LoseVolume) } else { None };
     let command = |hook: HookName| {
         let name = hook.name();
         let nodes = nodes.as_str();

@@ -168,7 +168,7 @@ fn part<'t>(checker: &mut ErrorCollector, text: &'t Text, key: &str, also: &str)
         let help = format!("write letters, digits, `.`, `-`, `_` and `:`, such as `{}`", example(key));
         checker.error(text, format!("this `{key}` cannot stand in a hook"), help);
     }
-    fine.then_some(value)
+    if fine { Some(value) } else { None }
 }
 
 /// The path of the SSH key. Hooks run in the folder from which the path of the attach file was given.
@@ -180,7 +180,7 @@ fn key_file(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
                     key's path from `IdentityFile` in ~/.ssh/config";
         checker.error(text, "this `key` cannot stand in a hook", help);
     }
-    fine.then_some(path)
+    if fine { Some(path) } else { None }
 }
 
 fn example(key: &str) -> &'static str {

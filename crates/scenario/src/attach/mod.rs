@@ -168,7 +168,11 @@ fn api_addr(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     if url.password().is_none() && !fine {
         return checker.reject(text, "this is not the address of a node's API", help);
     }
-    no_credentials(checker, text, &url).then(|| url.as_str().trim_end_matches('/').to_string())
+    if no_credentials(checker, text, &url) {
+        Some(url.as_str().trim_end_matches('/').to_string())
+    } else {
+        None
+    }
 }
 
 /// Reports a password in a URL without repeating it.
@@ -204,7 +208,7 @@ fn postgres_url(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
             "write for example `postgres://vaultquake@127.0.0.1:5432/app`; the password belongs in a file";
         return checker.reject(text, "this is not the URL of a PostgreSQL database", help);
     };
-    no_credentials(checker, text, &url).then(|| url.to_string())
+    if no_credentials(checker, text, &url) { Some(url.to_string()) } else { None }
 }
 
 fn cluster_id(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
@@ -216,7 +220,7 @@ fn cluster_id(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
                     `250d3a4c-ce36-a36c-2acc-a281c5ea78bc`: it is the only cluster that may be harmed";
         checker.error(text, "this is not a cluster id", help);
     }
-    fine.then_some(id)
+    if fine { Some(id) } else { None }
 }
 
 /// Paths are relative to the attach file, so that they do not depend on the current folder. `wanted`
@@ -236,7 +240,9 @@ pub(super) fn file(checker: &mut ErrorCollector, key: &str, wanted: &str, text: 
     });
     let path = checker.source.folder().join(path);
     // If the file exists, the value is a path, even if it looks like a secret.
-    if let Some(kind) = kind_of(value).filter(|_| !path.exists()) {
+    if !path.exists()
+        && let Some(kind) = kind_of(value)
+    {
         checker.error(
             text,
             format!("`{key}` must be the path of {wanted}, but contains {kind}"),

@@ -24,7 +24,7 @@ pub(crate) fn server_name(checker: &mut ErrorCollector, text: &Text) -> Option<S
             "write one name from the certificate, such as `vault.example.com`: no scheme, no port, no `*`";
         checker.error(text, "this is not a valid name in a certificate", help);
     }
-    fine.then(|| name.to_owned())
+    if fine { Some(name.to_owned()) } else { None }
 }
 
 pub(crate) fn namespace(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
@@ -39,7 +39,7 @@ pub(crate) fn namespace(checker: &mut ErrorCollector, text: &Text) -> Option<Str
             "write its path, such as `team-a` or `eu/team-a`",
         );
     }
-    fine.then(|| path.to_owned())
+    if fine { Some(path.to_owned()) } else { None }
 }
 
 pub(crate) fn header(
@@ -59,7 +59,7 @@ pub(crate) fn header(
             "write name and value, such as `X-Forwarded-Proto: https`",
         );
     }
-    fine.then(|| (lower, HeaderText(value.to_owned())))
+    if fine { Some((lower, HeaderText(value.to_owned()))) } else { None }
 }
 
 #[cfg(test)]

@@ -31,7 +31,8 @@ pub(crate) fn fit_blueprint(
         }
     }
     if let Some(voters) = cluster.voters {
-        (raw.nodes, blueprint.nodes) = (None, voters.all);
+        raw.nodes = None;
+        blueprint.nodes = voters.all;
     }
     if let Some(devices) = &cluster.audit {
         blueprint.audit.clone_from(devices);
@@ -212,7 +213,10 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
         // Nodes that have just started wait longer for an election than those of a cluster in production.
         scenario.steady = scenario.steady.max(timing.election);
     }
-    let Some(step) = scenario.timeline.last_mut().filter(|_| scenario.actions.is_empty()) else { return };
+    if !scenario.actions.is_empty() {
+        return;
+    }
+    let Some(step) = scenario.timeline.last_mut() else { return };
     let needs_a_successor = matches!(step.target, Target::Leader | Target::Minority)
         && step.times == 1
         && step.fault.heals_itself_after().is_none();
@@ -221,7 +225,7 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
     let outlasted = failover_limit(&scenario.blueprint).filter(|limit| {
         step.fault.is_of_links() && cluster.balancer.is_some() && *limit <= OUTLASTED_LIMIT_MAX.0
     });
-    if let Some(hold) = step.heal_after.as_mut().filter(|_| needs_a_successor) {
+    if needs_a_successor && let Some(hold) = &mut step.heal_after {
         let needed = outlasted.unwrap_or_default().max(timing.election.0 + timing.switch.0);
         hold.0 = hold.0.max(needed + AFTER_A_FAILOVER.0);
     }

@@ -37,7 +37,9 @@ pub(crate) fn clients(path: &ClientPath) -> Vec<String> {
         words.extend(client.render_interval.map(|interval| format!("render_interval: {interval}")));
         let role: Vec<_> =
             client.approle.options().iter().map(|(key, value)| format!("{key}: {value}")).collect();
-        words.extend((!role.is_empty()).then(|| format!("approle: {{ {} }}", role.join(", "))));
+        if !role.is_empty() {
+            words.push(format!("approle: {{ {} }}", role.join(", ")));
+        }
         let setup = &client.setup;
         let path = |file: &ConfigFile| json!(file.path.to_string_lossy());
         let keys: [(_, serde_json::Value); 5] = [
@@ -47,7 +49,9 @@ pub(crate) fn clients(path: &ClientPath) -> Vec<String> {
             ("pki_roles", json!(setup.pki_roles)),
             ("restart", json!(setup.restart)),
         ];
-        words.extend(keys.iter().filter(|_| !setup.is_empty()).map(|(key, value)| format!("{key}: {value}")));
+        if !setup.is_empty() {
+            words.extend(keys.iter().map(|(key, value)| format!("{key}: {value}")));
+        }
         words.join(", ")
     };
     path.clients.iter().map(line).collect()

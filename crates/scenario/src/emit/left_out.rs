@@ -80,7 +80,7 @@ pub(super) fn comments(inventory: &Inventory, written: &Written, nodes: u8) -> S
         .iter()
         .filter(|cut| !cut.before.ends_with("sys/auth/") && !cut.before.ends_with("sys/mounts/"));
     let cuts = cuts.map(|cut| format!("{}* after {}", cut.before, cut.last));
-    let late = inventory.unread.some_settings.then(|| "some settings and roles".to_owned());
+    let late = if inventory.unread.some_settings { Some("some settings and roles".to_owned()) } else { None };
     for unread in cuts.chain(inventory.unread.namespaces.clone()).chain(late) {
         add("what was not read, so it is not known what is missing there", unread);
     }

@@ -101,7 +101,7 @@ fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
         "seed" => scenario.seed,
     });
     if let Some(fill) = &deployment.fill {
-        let ttl = (fill.leases > 0).then_some(fill.ttl);
+        let ttl = if fill.leases > 0 { Some(fill.ttl) } else { None };
         let [entities, mounts] = [fill.entities, fill.mounts].map(|count| (count > 0).then_some(count));
         let keys = map! {
             "secrets" => fill.secrets, "leases" => fill.leases, "ttl" => ttl,
@@ -205,7 +205,7 @@ fn expectation(Assertion { path, list, on, status, within, actor, fields }: &Ass
 }
 
 fn changed<T: Default + PartialEq>(value: T) -> Option<T> {
-    (value != T::default()).then_some(value)
+    if value != T::default() { Some(value) } else { None }
 }
 
 #[cfg(test)]

@@ -48,7 +48,8 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
     let storage = config.storage();
     // Unlike all other names, those of the storage's options must be in lower case.
     let multiplier = kept(config.stanza("storage"), |option| option.name == "performance_multiplier");
-    let multiplier = multiplier.text().and_then(|value| value.parse().ok()).filter(|_| storage.is_raft());
+    let multiplier =
+        if storage.is_raft() { multiplier.text().and_then(|value| value.parse().ok()) } else { None };
     let telemetry = config.stanza("listener").iter().filter(|option| option.is("telemetry"));
     let telemetry: Vec<ConfigOption> = telemetry.flat_map(ConfigOption::options).cloned().collect();
     let open_metrics = kept(&telemetry, |option| option.is("unauthenticated_metrics_access"));
@@ -71,7 +72,8 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
             config.note(Replaced, format!("storage.{name}"), "the scenario is about a short log");
         }
     }
-    (tuning.performance_multiplier, tuning.open_metrics) = (multiplier, open_metrics);
+    tuning.performance_multiplier = multiplier;
+    tuning.open_metrics = open_metrics;
     scenario.deployment.storage = storage;
     scenario.deployment.config = Some(config);
 }

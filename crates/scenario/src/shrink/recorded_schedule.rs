@@ -109,7 +109,10 @@ impl<'r> Fault<'r> {
                 _ => {}
             }
         }
-        let (nodes, requested_ms) = found.filter(|_| applied)?;
+        if !applied {
+            return None;
+        }
+        let (nodes, requested_ms) = found?;
         Some(Self { nodes, requested_ms, heal_requested_ms })
     }
 

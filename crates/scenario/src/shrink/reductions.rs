@@ -74,7 +74,7 @@ fn weaker_than(step: &Step) -> Vec<Step> {
         _ => None,
     };
     let as_kind = |fault: FaultKind, target: Target| {
-        let heal_after = step.heal_after.filter(|_| !fault.is_one_shot());
+        let heal_after = if fault.is_one_shot() { None } else { step.heal_after };
         Step { when: step.when, ..Step::plain(step.at, fault, target, heal_after) }
     };
     let kinds = kind.map(|kind| as_kind(kind, step.target.clone()));

@@ -122,7 +122,8 @@ impl Search<'_, '_, '_> {
             let mut fewer = steps.clone();
             fewer.remove(index % steps.len());
             if self.try_out(&fewer, "one fault less")? {
-                (steps, needed) = (fewer, 0);
+                steps = fewer;
+                needed = 0;
             } else {
                 index = index % steps.len() + 1;
                 needed += 1;

@@ -75,7 +75,7 @@ impl ScenarioSource {
 
 fn absolute(path: &Path) -> Value {
     let on_disk =
-        std::path::absolute(Path::new(".").join(path)).ok().filter(|_| shipped_name(path).is_none());
+        if shipped_name(path).is_none() { std::path::absolute(Path::new(".").join(path)).ok() } else { None };
     on_disk.as_deref().unwrap_or(path).to_string_lossy().into()
 }
 

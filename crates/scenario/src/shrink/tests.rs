@@ -10,7 +10,7 @@ use vaultquake_model::record::RunFolder;
 use vaultquake_model::{FaultKind, Span, Step, Target, Verdict, When};
 
 fn step(at_s: u64, fault: FaultKind, target: Target) -> Step {
-    let heal_after = (!fault.is_one_shot()).then_some(Span::from_secs(8));
+    let heal_after = if fault.is_one_shot() { None } else { Some(Span::from_secs(8)) };
     Step { when: When::Whole, ..Step::plain(Span::from_secs(at_s), fault, target, heal_after) }
 }
 
@@ -116,7 +116,7 @@ fn a_stopped_search_keeps_the_smallest_schedule_so_far() {
     let mut left = 12;
     let mut run = |steps: &[Step]| {
         left -= 1;
-        (left > 0).then(|| fails_if(pause_then_kill)(steps)).flatten()
+        if left > 0 { fails_if(pause_then_kill)(steps) } else { None }
     };
     let shrunk = shrink(&eight(), 1, &mut run, &mut |smallest, _| sizes.push(smallest.steps.len()));
     let smallest = shrunk.smallest.unwrap();
@@ -248,8 +248,11 @@ fn shrunk_from(path: &Path, rules: Option<&crate::RuleSet>, folder: &RunFolder) 
     let smallest = search(&schedule.timeline, 1, &mut |_| Some(Outcome::Fails)).smallest.unwrap();
     let path = save_smallest(folder, &schedule, &smallest, &rows(), None).unwrap();
     let read = crate::load_scenario(&path).unwrap();
-    (planned.name, planned.blueprint_file) = (read.name.clone(), read.blueprint_file.clone());
-    (planned.timeline, planned.seed, planned.random) = (smallest.steps, Some(42), None);
+    planned.name = read.name.clone();
+    planned.blueprint_file = read.blueprint_file.clone();
+    planned.timeline = smallest.steps;
+    planned.seed = Some(42);
+    planned.random = None;
     assert_eq!(read, planned);
     path
 }

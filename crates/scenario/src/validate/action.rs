@@ -42,7 +42,10 @@ pub(crate) fn timeouts(checker: &mut ErrorCollector, raw: &[Spanned<RawAction>])
     let mut sorted: Vec<_> = raw.iter().map(|line| &line.value).collect();
     sorted.sort_by_key(|action| action.at.value.parse::<Span>().ok());
     let timeouts = sorted.into_iter().enumerate().filter_map(|(index, action)| {
-        let text = action.timeout.as_ref().filter(|_| action.run.is_none())?;
+        if action.run.is_some() {
+            return None;
+        }
+        let text = action.timeout.as_ref()?;
         Some((index, checker.positive_span(text, "every request takes some time")?))
     });
     timeouts.collect()
@@ -63,7 +66,7 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
     });
     let deed = deed?;
     let actor = actor?;
-    let within_default = matches!(deed, ActionKind::Settings(_)).then_some(LEARNT_WITHIN);
+    let within_default = if matches!(deed, ActionKind::Settings(_)) { Some(LEARNT_WITHIN) } else { None };
     let needs_operator = matches!(
         deed,
         ActionKind::Snapshot { .. }
@@ -176,7 +179,7 @@ fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option
     ];
     let mut fine = true;
     for (other, at, fits) in belongs {
-        if let Some(at) = at.filter(|_| !fits) {
+        if !fits && let Some(at) = at {
             fine = false;
             let help = match other {
                 "status" if key == "run" => "a command succeeds with exit code 0; remove `status`",
@@ -190,7 +193,7 @@ fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option
             checker.error(&at, format!("`{key}` takes no `{other}`"), help);
         }
     }
-    fine.then_some(())
+    if fine { Some(()) } else { None }
 }
 
 pub(crate) fn data(checker: &mut ErrorCollector, raw: Option<&Spanned<Value>>) -> Option<Value> {
@@ -211,7 +214,9 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
     };
     let command = command?;
     let timeout = timeout?;
-    if let Some(text) = raw.timeout.as_ref().filter(|_| timeout > TIMEOUT_MAX) {
+    if timeout > TIMEOUT_MAX
+        && let Some(text) = &raw.timeout
+    {
         let message = format!("a timeout of {timeout} is not allowed");
         return checker.reject(text, message, format!("at most {TIMEOUT_MAX} is allowed"));
     }
@@ -223,7 +228,7 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
 /// are limited by their paths.
 pub(crate) fn path(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let path = api_path(checker, text)?;
-    only_known_places(checker, text, &PLACES).then_some(path)
+    if only_known_places(checker, text, &PLACES) { Some(path) } else { None }
 }
 
 /// The same with any placeholders.
@@ -299,7 +304,7 @@ fn restores_fit(
         checker.error(text, format!("`{}` cannot be judged after a restore", text.value), help);
         fine = false;
     }
-    fine.then_some(())
+    if fine { Some(()) } else { None }
 }
 
 /// Settings are changed once, and read and removed only after that.
@@ -318,7 +323,7 @@ fn settings_fit(checker: &mut ErrorCollector, placed: &[(&Spanned<RawAction>, Ac
         }
         changed |= step == SettingsStep::Change;
     }
-    fine.then_some(())
+    if fine { Some(()) } else { None }
 }
 
 #[cfg(test)]

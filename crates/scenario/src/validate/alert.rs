@@ -19,11 +19,14 @@ pub(crate) fn of_scenario(
     extras: &mut RuleExtras,
 ) -> Option<Option<AlertWatch>> {
     let mut own = given.cloned();
-    if let Some(line) = raw.filter(|line| given.is_none() && !line.value.rule_files.is_empty()) {
-        own.insert(RuleSet::default()).add_files(checker, &line.value.rule_files).then_some(())?;
+    if let Some(line) = raw.filter(|line| given.is_none() && !line.value.rule_files.is_empty())
+        && !own.insert(RuleSet::default()).add_files(checker, &line.value.rule_files)
+    {
+        return None;
     }
     if let (Some(own), Some(blueprint)) = (own, blueprint.as_mut()) {
-        (blueprint.alerts, *extras) = (own.alerts, own.extras);
+        blueprint.alerts = own.alerts;
+        *extras = own.extras;
     }
     extras.any_may_fire = raw.map_or(given.is_some(), |line| line.value.fires.is_none());
     let Some(line) = raw else { return Some(given.map(|_| AlertWatch { scale: 1.0, fires: Vec::new() })) };

@@ -49,7 +49,9 @@ pub(crate) fn check(
         let route = route(checker, &raw.route, &services, blueprint);
         let in_pod = matches!(route, Some((_, true)));
         clients.push(client(checker, raw, route, within));
-        services.extend(raw.program.as_ref().filter(|_| !in_pod).map(|_| raw.id.value.as_str()));
+        if !in_pod {
+            services.extend(raw.program.as_ref().map(|_| raw.id.value.as_str()));
+        }
     }
     // On Kubernetes, an Agent with the route of a node is a pod too.
     let are_agents = clients.iter().flatten().all(|client| client.kind == ClientKind::Agent);
@@ -57,7 +59,9 @@ pub(crate) fn check(
     let is_known = |id: &str| {
         services.contains(&id) || (fits_kubernetes && ClientPath::KUBERNETES_SERVICES.contains(&id))
     };
-    if let Some(first) = raw.clients.first().filter(|_| blueprint.is_some_and(|it| it.kv().is_none())) {
+    if let Some(first) = raw.clients.first()
+        && blueprint.is_some_and(|it| it.kv().is_none())
+    {
         checker.error(&first.id, "a client needs a secret to deliver", "use a blueprint with a KV mount");
     }
     for text in raw.load.value.iter().map(|load| &load.value.route).filter(|_| ids().next().is_some()) {
@@ -182,7 +186,7 @@ fn health_check(checker: &mut ErrorCollector, raw: &RawHealthCheck) -> Option<He
     let [fall, rise] = [&raw.fall, &raw.rise].map(|text| checker.optional_number(text.as_ref(), 1..=100));
     let [least, most] = CHECK_INTERVALS;
     let interval = checker.span_or(raw.interval.as_ref(), Span::from_secs(2))?;
-    let beyond = raw.interval.as_ref().filter(|_| !(least..=most).contains(&interval));
+    let beyond = if (least..=most).contains(&interval) { None } else { raw.interval.as_ref() };
     refuse(checker, beyond, "this interval is not allowed", &format!("from {least} to {most} is allowed"));
     Some(HealthCheck {
         path: raw
@@ -207,7 +211,7 @@ fn client(
     let id = checker.kebab_case(&raw.id, "id");
     let approle = role(checker, raw.approle.as_ref().unwrap_or(&RawClientRole::default()));
     let (kind, program) = kind_and_program(checker, raw)?;
-    let of_agents = raw.render_interval.as_ref().filter(|_| kind != ClientKind::Agent);
+    let of_agents = if kind != ClientKind::Agent { raw.render_interval.as_ref() } else { None };
     refuse(checker, of_agents, "only an Agent has a `render_interval`", "remove it");
     let render_interval = checker.whole_seconds(raw.render_interval.as_ref(), SECOND)?;
     let config = optional(&raw.config, |path| read(checker, path))?;
@@ -362,7 +366,9 @@ fn route(
 ) -> Option<(Route, bool)> {
     let nodes = node_ids(blueprint?.nodes);
     let mut direct = vec!["leader"];
-    direct.extend((nodes.len() > 1).then_some("standby"));
+    if nodes.len() > 1 {
+        direct.push("standby");
+    }
     direct.extend(nodes.iter().map(String::as_str));
     let route = Route::from(text.value.as_str());
     if direct.contains(&text.value.as_str())
@@ -397,7 +403,7 @@ fn role(checker: &mut ErrorCollector, raw: &RawClientRole) -> Option<ClientRole>
     let token_num_uses = checker.optional_number(raw.token_num_uses.as_ref(), 0..=1_000_000)?;
     let token_ttl = token_ttl?;
     let token_max_ttl = token_max_ttl?;
-    let too_short = raw.token_max_ttl.as_ref().filter(|_| token_max_ttl < token_ttl);
+    let too_short = if token_max_ttl < token_ttl { raw.token_max_ttl.as_ref() } else { None };
     refuse(
         checker,
         too_short,

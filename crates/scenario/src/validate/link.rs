@@ -49,7 +49,7 @@ pub(crate) fn check(
     };
     if fault == FaultKind::Degrade {
         if let Some(service) = slowed_service(given) {
-            return service_takes(checker, raw, service).then_some(None);
+            return if service_takes(checker, raw, service) { Some(None) } else { None };
         }
         let impairment = impairment(checker, line)?;
         return Some(Some(LinkFault { shape, between: Between::Peers, impairment, flap: None }));
@@ -213,5 +213,5 @@ fn grudge(checker: &mut ErrorCollector, raw: &Spanned<RawAim>, nodes: Option<u8>
     let entry = |(deaf, silenced): (&String, &Vec<Text>)| {
         (node(deaf), silenced.iter().map(|speaker| node(&speaker.value)).collect())
     };
-    fine.then(|| map.iter().map(entry).collect())
+    if fine { Some(map.iter().map(entry).collect()) } else { None }
 }

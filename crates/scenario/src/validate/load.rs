@@ -175,7 +175,9 @@ fn check_revocations(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>], l
     let issued = rate_of(Workload::PkiIssue);
     let revoked = rate_of(Workload::PkiRevoke);
     let revoking = loads.iter().position(|load| load.workload == Workload::PkiRevoke);
-    if let Some(line) = revoking.map(|index| &lines[index]).filter(|_| revoked > issued) {
+    if revoked > issued
+        && let Some(line) = revoking.map(|index| &lines[index])
+    {
         let message = format!("{revoked}/s certificates are revoked, but only {issued}/s are issued");
         let help = format!("add a load such as `{{ workload: pki.issue, route: any, rate: {revoked}/s }}`");
         checker.error(line, message, help);

@@ -41,7 +41,7 @@ fn belongs(checker: &mut ErrorCollector, text: &Text, option: &str, fault: Fault
         let help = format!("it belongs to {}", crate::suggest::list(owners));
         checker.error(text, format!("`{fault}` takes no `{option}`"), help);
     }
-    fault.takes(option).then_some(())
+    if fault.takes(option) { Some(()) } else { None }
 }
 
 /// A twin must have added its balancer.
@@ -74,7 +74,7 @@ pub(crate) fn complete(checker: &mut ErrorCollector, raw: &RawScenario, scenario
     let names_it = |line: &&Spanned<RawStep>| {
         line.value.options.balancer.is_some() || line.value.aim(FaultKind::DrainBalancer).is_some()
     };
-    if let Some(line) = raw.steps().iter().find(names_it).filter(|_| !has_haproxy) {
+    if !has_haproxy && let Some(line) = raw.steps().iter().find(names_it) {
         let help = "write `balancers: [{ id: lb, program: haproxy }]`";
         checker.error(line, "this step needs an HAProxy as the only balancer", help);
     }

@@ -36,7 +36,10 @@ struct Members<'s> {
 
 /// `placed` is sorted by time.
 pub(super) fn check(checker: &mut ErrorCollector, placed: &[(&Spanned<RawStep>, Step)], nodes: Option<u8>) {
-    let Some(founders) = nodes.filter(|_| placed.iter().any(|(_, step)| step.changes_members())) else {
+    if !placed.iter().any(|(_, step)| step.changes_members()) {
+        return;
+    }
+    let Some(founders) = nodes else {
         return;
     };
     let mut members = Members { founders, joined: 0, dead: Vec::new(), has_unnamed_dead: false };

@@ -62,14 +62,15 @@ fn unconfigured(
             return checker.reject(empty, message, "only `transit` and `pki` support it; remove it");
         }
     };
-    let set_up =
-        keys_of(raw).into_iter().filter_map(|(key, at, of)| at.filter(|_| of == kind).map(|at| (key, at)));
+    let set_up = keys_of(raw)
+        .into_iter()
+        .filter_map(|(key, at, of)| if of == kind { at.map(|at| (key, at)) } else { None });
     let set_up: Vec<_> = set_up.collect();
     for (key, at) in &set_up {
         let help = "remove it, or remove `empty`";
         checker.error(at, format!("`{key}` is not possible with `empty`"), help);
     }
-    set_up.is_empty().then_some(engine)
+    if set_up.is_empty() { Some(engine) } else { None }
 }
 
 fn kv(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Kv> {
@@ -98,7 +99,7 @@ fn folder(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
                     as `production/{tenant_id}`";
         checker.error(text, format!("`{}` is not a valid folder for secrets", shorten(&text.value)), help);
     }
-    fine.then(|| text.value.clone())
+    if fine { Some(text.value.clone()) } else { None }
 }
 
 fn pki(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Pki> {
@@ -182,7 +183,9 @@ fn keys_of(raw: &RawMount) -> [(&'static str, Option<Spanned<()>>, Kind); 10] {
 
 fn no_foreign_keys(checker: &mut ErrorCollector, raw: &RawMount, kind: Kind) {
     for (key, at, of) in keys_of(raw) {
-        if let Some(at) = at.filter(|_| of != kind) {
+        if of != kind
+            && let Some(at) = at
+        {
             let message = format!("`{key}` is not supported by the engine `{}`", raw.engine.value);
             checker.error(&at, message, "remove it");
         }
@@ -195,7 +198,7 @@ pub(crate) fn path(checker: &mut ErrorCollector, text: &Text) -> Option<String> 
         let help = "use letters, digits, `-` and `_`, with slashes only in between, such as `secret`";
         checker.error(text, format!("`{}` is not a valid mount path", shorten(&text.value)), help);
     }
-    fine.then(|| text.value.clone())
+    if fine { Some(text.value.clone()) } else { None }
 }
 
 pub(crate) fn is_path(text: &str) -> bool {
@@ -209,7 +212,7 @@ fn domain(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
         let help = "use a host name in lower case, such as `service.example.com`";
         checker.error(text, format!("`{}` is not a valid host name", shorten(&text.value)), help);
     }
-    fine.then(|| text.value.clone())
+    if fine { Some(text.value.clone()) } else { None }
 }
 
 pub(crate) fn is_host_name(text: &str) -> bool {

@@ -31,7 +31,10 @@ fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -
     let source =
         raw.source.as_ref().map_or(Some(document.to_string()), |text| checker.not_blank(text, "source"));
     let words = optional(&raw.words, |text| checker.not_blank(text, "document's words"));
-    let id = is_known.then_some(id.value.as_str())?;
+    if !is_known {
+        return None;
+    }
+    let id = id.value.as_str();
     let target = target?;
     let counts_errors = ServiceLevel::of(id).is_some_and(|level| level.figure == LevelFigure::Errors);
     let is_none = target.comparison == Comparison::Equal && target.value == 0.0;

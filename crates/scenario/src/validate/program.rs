@@ -28,7 +28,7 @@ pub(crate) fn check(
     rate: Option<&RatePlan>,
 ) -> Option<Option<Program>> {
     if workload != Some(Workload::Program) {
-        return no_program_keys(checker, raw, workload).then_some(None);
+        return if no_program_keys(checker, raw, workload) { Some(None) } else { None };
     }
     let Some(words) = &raw.command else {
         let help = "add `command: [\"{server}\", kv, get, \"-mount={mount}\", \"{path}\"]` or the like";
@@ -81,7 +81,7 @@ pub(crate) fn command(
     for text in arguments {
         fine &= only_known_places(checker, text, filled_in);
     }
-    fine.then(|| words.value.iter().map(|text| text.value.clone()).collect())
+    if fine { Some(words.value.iter().map(|text| text.value.clone()).collect()) } else { None }
 }
 
 /// A name without a slash is not searched for here: the scenario may run on another machine, and is

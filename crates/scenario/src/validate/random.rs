@@ -47,7 +47,7 @@ pub(crate) fn check(
     let fits = not_too_many(checker, raw, &random)
         & check_targets(checker, raw, &random)
         & leaves_a_majority(checker, place, &random, nodes);
-    fits.then_some(Some(random))
+    if fits { Some(Some(random)) } else { None }
 }
 
 /// `5s to 12s`, or `8s` for a fixed duration.

@@ -121,7 +121,13 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
     };
     let returns = match &raw.returns {
         Some(text) => Some(checker.not_blank(text, "field")?),
-        None => (workload.is_login() && statuses.is_empty()).then(|| "auth.client_token".to_owned()),
+        None => {
+            if workload.is_login() && statuses.is_empty() {
+                Some("auth.client_token".to_owned())
+            } else {
+                None
+            }
+        }
     };
     let statuses = statuses.into_iter().collect::<Option<_>>()?;
     let setup = setup.into_iter().collect::<Option<_>>()?;
@@ -186,7 +192,7 @@ fn body(checker: &mut ErrorCollector, raw: &Spanned<Value>, method: Method) -> O
             _ => {}
         }
     }
-    fine.then(|| raw.value.clone())
+    if fine { Some(raw.value.clone()) } else { None }
 }
 
 /// YAML reads `{value}` without quotes as a mapping.

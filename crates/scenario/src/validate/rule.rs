@@ -224,7 +224,7 @@ fn plain_name(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
         let help = format!("use letters and digits, at most {NAME_CHARS_MAX}, such as `VaultSealed`");
         checker.error(text, "this is not a valid name for an alert", help);
     }
-    fine.then(|| name.to_owned())
+    if fine { Some(name.to_owned()) } else { None }
 }
 
 fn is_identifier(name: &str) -> bool {

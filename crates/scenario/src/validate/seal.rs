@@ -59,7 +59,9 @@ pub(crate) fn fits(checker: &mut ErrorCollector, kind: Option<SealKind>, file: &
             let help = "let another server keep the key: add `seal: transit` next to `blueprint`";
             checker.error(aim, message, help);
         }
-        if let Some(aim) = raw.aim(FaultKind::Rekey).filter(|_| kind.opens_itself()) {
+        if kind.opens_itself()
+            && let Some(aim) = raw.aim(FaultKind::Rekey)
+        {
             let help = "the recovery keys of such a cluster unseal nothing; use a Shamir seal";
             checker.error(aim, format!("a {} seal has no unseal key shares to replace", kind.name()), help);
         }
@@ -79,7 +81,9 @@ pub(crate) fn fits(checker: &mut ErrorCollector, kind: Option<SealKind>, file: &
     }
     let restored =
         file.expect.value.named.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
-    if let Some(text) = restored.filter(|_| kind.opens_itself()) {
+    if kind.opens_itself()
+        && let Some(text) = restored
+    {
         let help = "the snapshot is restored into a cluster with another key; use a Shamir seal";
         checker.error(text, format!("`snapshot-equal` cannot be judged with a {} seal", kind.name()), help);
     }

@@ -29,7 +29,7 @@ pub(crate) fn missing(level: &ServiceLevel, features: &ScenarioFeatures) -> Opti
         );
     }
     let sends = |load: &Load| level.includes(load.workload, &load.route);
-    load.is_some_and(|load| !load.iter().any(sends)).then(|| {
+    if load.is_some_and(|load| !load.iter().any(sends)) {
         let route = level.route.clone().unwrap_or(Route::Any);
         let command = match level.workload {
             Workload::Program => "command: [my-client], ",
@@ -37,6 +37,8 @@ pub(crate) fn missing(level: &ServiceLevel, features: &ScenarioFeatures) -> Opti
             _ => "",
         };
         let example = format!("{{ workload: {}, {command}route: {route}, rate: 20/s }}", level.workload);
-        (format!("there is no load of {}", level.requests()), format!("add a load such as `{example}`"))
-    })
+        Some((format!("there is no load of {}", level.requests()), format!("add a load such as `{example}`")))
+    } else {
+        None
+    }
 }

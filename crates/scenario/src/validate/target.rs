@@ -23,7 +23,9 @@ pub(crate) fn several(
     checker.no_duplicates(list.iter().filter(|text| text.value != "follower"), "target");
     let is_role = |text: &&Text| Target::LISTED.contains(&text.value.as_str());
     let roles = list.iter().filter(is_role).count();
-    if let Some(named) = list.iter().find(|text| !is_role(text)).filter(|_| roles > 0) {
+    if roles > 0
+        && let Some(named) = list.iter().find(|text| !is_role(text))
+    {
         let message = format!("`{}` may be the leader or the follower of the same list", named.value);
         return checker.reject(named, message, "use only `leader` and `follower`, or only node ids");
     }

@@ -226,7 +226,10 @@ fn successor(
     fault: FaultKind,
     nodes: Option<u8>,
 ) -> Option<Option<NodeId>> {
-    let Some(text) = raw.to.as_ref().filter(|_| fault != FaultKind::MigrateSeal) else { return Some(None) };
+    if fault == FaultKind::MigrateSeal {
+        return Some(None);
+    }
+    let Some(text) = &raw.to else { return Some(None) };
     checker.belongs(fault, "to", &raw.to, "`to` belongs to `step-down` and `migrate-seal`")?;
     let ids = node_ids(nodes?);
     checker

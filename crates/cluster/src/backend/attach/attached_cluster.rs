@@ -252,8 +252,11 @@ impl AttachCluster {
             }
             _ => ("", NOT_FOR_PODS),
         };
-        (!self.file.nodes.iter().any(has_all))
-            .then(|| self.source().pick(of_file + hint, of_flags.to_owned()))
+        if self.file.nodes.iter().any(has_all) {
+            None
+        } else {
+            Some(self.source().pick(of_file + hint, of_flags.to_owned()))
+        }
     }
 }
 

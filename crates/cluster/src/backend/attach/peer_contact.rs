@@ -168,7 +168,7 @@ impl NodeStates {
                     ));
                 }
             }
-            _ => *missed = (self.others > self.index).then(|| (Instant::now(), self.others)),
+            _ => *missed = if self.others > self.index { Some((Instant::now(), self.others)) } else { None },
         }
         Err("still hears from the other nodes".into())
     }

@@ -39,7 +39,7 @@ pub fn unusable(health: &serde_json::Value) -> Option<&'static str> {
     if health["replication_dr_mode"] == "secondary" {
         return Some("is a disaster recovery secondary, which serves no clients: use the primary cluster");
     }
-    (health["removed_from_cluster"] == true).then_some("is no longer a member of its cluster")
+    if health["removed_from_cluster"] == true { Some("is no longer a member of its cluster") } else { None }
 }
 
 #[cfg(test)]

@@ -11,10 +11,14 @@ pub const NEEDS_LOCAL_ENGINE: &str =
 pub fn engine_lacks(engine: &Engine, has_runner: bool, ability: Ability) -> Option<String> {
     use Ability::*;
     let unless = |has: bool| {
-        (!has).then(|| {
-            "the engine has no control group for it; a rootless one needs cgroup v2 with delegation"
-                .to_owned()
-        })
+        if has {
+            None
+        } else {
+            Some(
+                "the engine has no control group for it; a rootless one needs cgroup v2 with delegation"
+                    .to_owned(),
+            )
+        }
     };
     match ability {
         FillDisk | SlowDisk | ShiftClock if has_runner => Some(NEEDS_LOCAL_ENGINE.into()),

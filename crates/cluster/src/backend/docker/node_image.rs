@@ -55,7 +55,11 @@ impl NodeImage {
     /// Only root can read the files that another user's server writes. A start that fails does so for
     /// anybody.
     fn followed(&self) -> Option<&ImageConfig> {
-        self.config.as_ref().filter(|_| geteuid().is_root() || self.trial == StartTrial::MissesServer)
+        if geteuid().is_root() || self.trial == StartTrial::MissesServer {
+            self.config.as_ref()
+        } else {
+            None
+        }
     }
 
     pub fn is_plain(&self) -> bool {

@@ -279,9 +279,11 @@ impl DockerCluster {
 
     /// Podman keeps a container and its address for as long as another one shares its network.
     async fn dismiss_link_agent(&self, id: &NodeId) -> Result<(), DockerError> {
-        match self.links.as_ref().filter(|_| self.engine.features.is_podman) {
-            Some(links) => self.engine.remove_container(&links.sidecar_name(id)).await,
-            None => Ok(()),
+        match &self.links {
+            Some(links) if self.engine.features.is_podman => {
+                self.engine.remove_container(&links.sidecar_name(id)).await
+            }
+            _ => Ok(()),
         }
     }
 
@@ -516,7 +518,7 @@ impl Cluster for DockerCluster {
     async fn ended(&self, id: &NodeId) -> Option<String> {
         let (_, slot) = self.slot(id).ok()?;
         let state = self.engine.inspect_container(&slot.container).await.ok()?;
-        (!state.running).then(|| describe_state(&state))
+        if state.running { None } else { Some(describe_state(&state)) }
     }
 
     async fn ended_by_itself(&self, id: &NodeId) -> Option<UnexpectedExit> {
@@ -526,7 +528,10 @@ impl Cluster for DockerCluster {
             return None;
         }
         let state = self.engine.inspect_container(&slot.container).await.ok()?;
-        (!state.running).then(|| UnexpectedExit::of_code(describe_state(&state), state.exit_code as i32))
+        if state.running {
+            return None;
+        }
+        Some(UnexpectedExit::of_code(describe_state(&state), state.exit_code as i32))
     }
 
     async fn strain(&self, id: &NodeId, strain: &ResourceFault) -> Result<FaultEvidence, ClusterError> {

@@ -90,7 +90,10 @@ impl Slot {
     /// How the process ended, if it was not asked to.
     pub fn ended_by_itself(&self) -> Option<UnexpectedExit> {
         let mut guard = self.process.lock().unwrap();
-        let process = guard.as_mut().filter(|_| !self.exit_expected.load(Ordering::Relaxed))?;
+        if self.exit_expected.load(Ordering::Relaxed) {
+            return None;
+        }
+        let process = guard.as_mut()?;
         let status = process.ended()?;
         self.hosted.as_ref().inspect(|hosted| hosted.close_port());
         let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();

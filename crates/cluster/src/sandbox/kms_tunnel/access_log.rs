@@ -54,7 +54,9 @@ impl Ledger {
         let open_for = self.open_for(now);
         match order {
             Order::Open if !self.is_closed_for_good => {
-                (self.open_before, self.opened_at, self.closes_at) = (open_for, Some(now), None);
+                self.open_before = open_for;
+                self.opened_at = Some(now);
+                self.closes_at = None;
             }
             Order::Close => drop(self.closes_at.get_or_insert(now + CLOSES_AFTER)),
             Order::CloseForGood => {
@@ -73,7 +75,10 @@ impl Ledger {
     pub fn record(&mut self, what: &str, outcome: KmsOutcome) {
         let now = Timestamp::now();
         match self.requests.iter_mut().find(|row| row.what == what && row.outcome == outcome) {
-            Some(row) => (row.count, row.last_at) = (row.count + 1, now),
+            Some(row) => {
+                row.count += 1;
+                row.last_at = now;
+            }
             None => self.requests.push(KmsRequests {
                 what: what.to_owned(),
                 outcome,

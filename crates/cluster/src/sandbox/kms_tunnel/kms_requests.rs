@@ -121,7 +121,10 @@ impl Kms {
         fields.remove("KeyId");
         let sent = self.send_once(operation, fields.clone()).await;
         let is_other_key = sent.as_ref().is_err_and(|failure| failure.why.contains("IncorrectKeyException"));
-        let Some(key) = key_of_snapshot.filter(|_| is_other_key && operation == Operation::Decrypt) else {
+        if !is_other_key || operation != Operation::Decrypt {
+            return sent;
+        }
+        let Some(key) = key_of_snapshot else {
             return sent;
         };
         fields.insert("KeyId".to_owned(), key.into());

@@ -9,7 +9,7 @@ pub(super) fn sha256_in(list: &[u8], file: &str, url: &str) -> Result<String, Re
     let lines = text.lines().filter_map(|line| {
         let (hash, name) = line.split_once(char::is_whitespace)?;
         let is_hash = hash.len() == 64 && hash.chars().all(|c| c.is_ascii_hexdigit());
-        is_hash.then(|| (hash.to_ascii_lowercase(), name.trim().trim_start_matches('*')))
+        if is_hash { Some((hash.to_ascii_lowercase(), name.trim().trim_start_matches('*'))) } else { None }
     });
     let lines: Vec<_> = lines.collect();
     if let Some((hash, _)) = lines.iter().find(|(_, name)| *name == file) {

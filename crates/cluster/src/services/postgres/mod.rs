@@ -256,7 +256,7 @@ pub(super) fn secret() -> String {
 /// The user in a URL, and everything after the `@`.
 fn user_and_place(url: &str) -> Option<(String, &str)> {
     let (user, place) = url.split_once("://")?.1.split_once('@')?;
-    (!user.is_empty() && !place.is_empty()).then(|| (user.to_owned(), place))
+    if !user.is_empty() && !place.is_empty() { Some((user.to_owned(), place)) } else { None }
 }
 
 /// The innermost cause. The outer errors only say that connecting failed.

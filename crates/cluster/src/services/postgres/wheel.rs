@@ -53,7 +53,7 @@ fn place(cache: &Path) -> PathBuf {
 pub(crate) fn kept(cache: &Path) -> Option<PathBuf> {
     let path = place(cache);
     let sha256 = sha256_of(&path).ok()?;
-    (sha256 == pin()?.sha256).then_some(path)
+    if sha256 == pin()?.sha256 { Some(path) } else { None }
 }
 
 pub(crate) fn fetch(

@@ -60,7 +60,9 @@ impl StorageLinks {
             self.proxy.probe(&Party::Clients, &Party::Node(node.clone()), listen).await.map_err(failed)?;
         let mut words = format!("{} of {} from {node}", seen.delays_ms.len(), seen.sent);
         let fastest_ms = seen.delays_ms.first();
-        if let Some(ms) = fastest_ms.filter(|_| !asked.delay.0.is_zero()) {
+        if !asked.delay.0.is_zero()
+            && let Some(ms) = fastest_ms
+        {
             words += &format!(" after at least {ms:.0} ms");
         }
         let fits = match fastest_ms {

@@ -104,7 +104,11 @@ impl StorageServer {
                 let program = find_consul().map_err(failed)?;
                 create()?;
                 tracing::info!("starting Consul from {}", program.display());
-                let disk = plan.loses_power.then(|| MountedDisk::on_device(&data, false).map(Arc::new));
+                let disk = if plan.loses_power {
+                    Some(MountedDisk::on_device(&data, false).map(Arc::new))
+                } else {
+                    None
+                };
                 (
                     disk.transpose().map_err(failed)?,
                     Server::Consul(Consul::start(program, &folder, &data).await?),
@@ -112,7 +116,7 @@ impl StorageServer {
             }
         };
         let nodes: Vec<_> = (1..=plan.nodes).map(|number| NodeId(format!("n{number}"))).collect();
-        let links = plan.has_links.then(|| StorageLinks::open(&nodes, server.address())).transpose()?;
+        let links = if plan.has_links { Some(StorageLinks::open(&nodes, server.address())?) } else { None };
         Ok(Some(Self {
             pid: Mutex::new(server.pid().await),
             server,

@@ -62,7 +62,8 @@ pub fn register(cases: &mut Cases) {
         let mut failed = 0;
         for asked in asking {
             let (yes, no) = asked.await.map_err(CaseError::broken)??;
-            (answered, failed) = (answered + yes, failed + no);
+            answered += yes;
+            failed += no;
         }
         rotated?;
         let seen = ctx.seen("requests", json!({ "enough_answered": answered >= 20, "failed": failed }));

@@ -31,7 +31,7 @@ pub fn attach_file(blueprint: &Blueprint, nodes: &[ComposeNode], out: &Path, clu
     };
     AttachFile {
         nodes: nodes.iter().map(node).collect(),
-        ca_cert: blueprint.tls.enabled.then(|| ca_file(out)),
+        ca_cert: if blueprint.tls.enabled { Some(ca_file(out)) } else { None },
         token_file: token_file(out),
         unseal_keys_file: Some(unseal_keys_file(out)),
         disposable: Some(cluster_id.to_owned()),

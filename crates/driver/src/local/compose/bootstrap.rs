@@ -42,7 +42,7 @@ pub async fn bootstrap(
         return Err(ComposeError::NotWritten { path: compose, blueprint: blueprint.name.clone(), out });
     }
     let failed = |error: &dyn fmt::Display| ComposeError::Failed(error.to_string());
-    let ca = blueprint.tls.enabled.then(|| ca_file(&out));
+    let ca = if blueprint.tls.enabled { Some(ca_file(&out)) } else { None };
     let tls = ca.as_ref().map(|ca| TlsMaterial::from_files(ca, None));
     let tls = tls.transpose().map_err(|error| failed(&error))?;
     let planned = nodes_in(blueprint, &compose)?;

@@ -105,10 +105,14 @@ pub fn write_cluster_at(
                 .map_err(ComposeError::io("cannot write certificates to", &tls))?;
         }
         // Paths inside the container.
-        let certificate = ca.is_some().then(|| NodeCertificate {
-            cert_file: format!("/tls/{}.pem", node.id).into(),
-            key_file: format!("/tls/{}.key", node.id).into(),
-        });
+        let certificate = if ca.is_some() {
+            Some(NodeCertificate {
+                cert_file: format!("/tls/{}.pem", node.id).into(),
+                key_file: format!("/tls/{}.key", node.id).into(),
+            })
+        } else {
+            None
+        };
         let addresses = NodeAddresses {
             api: (Ipv4Addr::UNSPECIFIED, API_PORT).into(),
             cluster: (Ipv4Addr::UNSPECIFIED, CLUSTER_PORT).into(),

@@ -40,7 +40,7 @@ fn host_port(service: &Value) -> Option<u16> {
         let mut parts = entry.rsplit(':');
         let inside: u16 = parts.next()?.parse().ok()?;
         let outside: u16 = parts.next()?.parse().ok()?;
-        (inside == API_PORT).then_some(outside)
+        if inside == API_PORT { Some(outside) } else { None }
     })
 }
 

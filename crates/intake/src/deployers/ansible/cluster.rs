@@ -47,15 +47,17 @@ pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) 
         let is_one = is_shared && servers.iter().all(is_like_first);
         all.push(Cluster {
             servers,
-            doubt: (!is_one).then_some("no file shows that these hosts form one cluster"),
+            doubt: if is_one { None } else { Some("no file shows that these hosts form one cluster") },
         });
     }
-    for cluster in all.iter_mut().filter(|_| !are_sure) {
-        cluster.doubt = Some(if cluster.servers[0].role.is_some() {
-            "the role is not among the files"
-        } else {
-            UNDECIDED
-        });
+    if !are_sure {
+        for cluster in all.iter_mut() {
+            cluster.doubt = Some(if cluster.servers[0].role.is_some() {
+                "the role is not among the files"
+            } else {
+                UNDECIDED
+            });
+        }
     }
     all
 }
@@ -71,7 +73,10 @@ impl Cluster<'_> {
 
     pub fn nodes(&self, inventory: &Inventory) -> Fact<u8> {
         let first = &self.servers[0];
-        let Some(count) = u8::try_from(self.servers.len()).ok().filter(|_| !self.has(SOME_HOST)) else {
+        if self.has(SOME_HOST) {
+            return Fact::Unknown;
+        }
+        let Some(count) = u8::try_from(self.servers.len()).ok() else {
             return Fact::Unknown;
         };
         let place = &inventory.hosts[first.host].place;

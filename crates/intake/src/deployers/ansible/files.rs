@@ -42,7 +42,7 @@ impl<'t> Files<'t> {
             self.tagged.borrow_mut().extend(tagged.map(|(number, _)| source.place(number)));
             let first = yaml_tree::documents(source).ok()?.into_iter().next();
             let node = first.unwrap_or_else(|| Node::empty_map(&source.place(1)));
-            node.as_text().is_none().then(|| Rc::new(node))
+            if node.as_text().is_none() { Some(Rc::new(node)) } else { None }
         };
         self.documents.borrow_mut().entry(source.file.clone()).or_insert_with(parse).clone()
     }
@@ -197,7 +197,7 @@ fn on_disk(path: &Path) -> Vec<PathBuf> {
 }
 
 pub fn number(text: &str) -> Option<Value> {
-    let decimal = || text.parse::<f64>().ok().filter(|_| text.contains('.')).map(Value::from);
+    let decimal = || if text.contains('.') { text.parse::<f64>().ok().map(Value::from) } else { None };
     text.parse::<i64>().ok().map(Value::from).or_else(decimal)
 }
 

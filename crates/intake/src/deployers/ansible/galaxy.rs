@@ -45,7 +45,10 @@ impl<'v> MissingRole<'v> {
         let source = requirement.as_ref().map_or(&*name, source_of).to_lowercase();
         let last = source.rsplit(['/', '.']).next()?;
         let is_server = last.split(['-', '_']).all(|word| is_in(SERVER_WORDS, word));
-        (is_server && names_server(&source)).then(|| Self {
+        if !is_server || !names_server(&source) {
+            return None;
+        }
+        Some(Self {
             task,
             requirement,
             is_verified: COMMUNITY_ROLE.iter().any(|role| source.ends_with(role)),
@@ -76,7 +79,8 @@ impl<'v> MissingRole<'v> {
             .any(|name| self.task.scope.place(name).is_some())
         {
             let reason = "the role also gets a configuration of yours";
-            (storage, seal) = (storage.doubted(reason), seal.doubted(reason));
+            storage = storage.doubted(reason);
+            seal = seal.doubted(reason);
         }
         Facts {
             product: self.weighed(Fact::Read(self.product, self.task.place().clone()), true),

@@ -71,8 +71,11 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         for run in runs {
             let configures =
                 |cluster: &Cluster| run.values().any(|visit| visit.files.contains(cluster.playbook()));
-            let doubt = (!rivals.iter().chain([&cluster]).any(configures))
-                .then_some("that is in a playbook of its own, which may not have been run");
+            let doubt = if rivals.iter().chain([&cluster]).any(configures) {
+                None
+            } else {
+                Some("that is in a playbook of its own, which may not have been run")
+            };
             for (host, visit) in
                 run.iter().filter(|(host, _)| cluster.has(host) || !server_hosts.contains(host.as_str()))
             {
@@ -111,8 +114,11 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
             "another host or playbook has another",
         )
     };
-    let has_more =
-        all().any(|server| !cluster.has(server.host)).then_some("another playbook has other hosts");
+    let has_more = if all().any(|server| !cluster.has(server.host)) {
+        Some("another playbook has other hosts")
+    } else {
+        None
+    };
     deployed.facts = Facts {
         nodes: has_more.into_iter().fold(cluster.nodes(inventory), Fact::doubted),
         version: of_all(|facts| &facts.version),
@@ -123,7 +129,9 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
     deployed.variables.clone_from(&first.variables);
     deployed.take(&first.task.play.file, FileRole::AnsiblePlay);
     for server in &cluster.servers {
-        deployed.configurations.extend((!server.texts.is_empty()).then(|| server.texts.clone()));
+        if !server.texts.is_empty() {
+            deployed.configurations.push(server.texts.clone());
+        }
         deployed.unread.extend(server.unread.iter().cloned());
     }
     deployed.understood.extend(all().flat_map(|server| &server.texts).map(|text| text.source.file.clone()));
@@ -222,8 +230,11 @@ fn environment(cluster: &Cluster, inventory: &Inventory, is_alone: bool) -> Opti
         let hosts = inventory.select(group);
         hosts.len() == cluster.servers.len() && hosts.iter().all(|host| cluster.has(host))
     };
-    let group = (!is_alone)
-        .then(|| inventory.groups_of(first.host).into_iter().find(is_exact).unwrap_or(first.host).to_owned());
+    let group = if is_alone {
+        None
+    } else {
+        Some(inventory.groups_of(first.host).into_iter().find(is_exact).unwrap_or(first.host).to_owned())
+    };
     let parts = [
         folder.and_then(|folder| telling(&folder)),
         telling(file).filter(|_| inventory.files.len() == 1),

@@ -124,9 +124,9 @@ impl<'v> AnsibleServer<'v> {
             let is_hit = |path: &str| {
                 !path.ends_with(GAP) && is_read(&Path::new(&folder).join(path).to_string_lossy())
             };
-            server.unread.extend(
-                changed_paths(&command.text(&["cmd", "argv"])).any(is_hit).then(|| changed_by(command)),
-            );
+            if changed_paths(&command.text(&["cmd", "argv"])).any(is_hit) {
+                server.unread.push(changed_by(command));
+            }
         }
         server.texts[0].is_uncertain |= !server.unread.is_empty() || !parts.iter().all(is_settled);
 
@@ -141,10 +141,13 @@ impl<'v> AnsibleServer<'v> {
                 _ if !is_whole => Some("another task changes the configuration"),
                 Some(Truth::Yes) => Some("no unit shows that the server reads this file"),
                 Some(_) => Some(UNDECIDED),
-                None => parts
-                    .iter()
-                    .any(|part| part.file.rendered.is_open_about(matters))
-                    .then_some("the files do not decide that part of the template"),
+                None => {
+                    if parts.iter().any(|part| part.file.rendered.is_open_about(matters)) {
+                        Some("the files do not decide that part of the template")
+                    } else {
+                        None
+                    }
+                }
             }
         };
         server.read_texts(
@@ -173,8 +176,8 @@ impl<'v> AnsibleServer<'v> {
         for (text, task) in of_files.chain(of_edits).chain(of_container) {
             let found = mentions(&text);
             self.variables.extend(found.variables);
-            if let Some((kind, _)) =
-                found.seal.filter(|_| self.facts.seal.value().is_some_and(|seal| seal == "shamir"))
+            if let Some((kind, _)) = found.seal
+                && self.facts.seal.value().is_some_and(|seal| seal == "shamir")
             {
                 self.facts.seal = Fact::guessed(
                     kind.to_owned(),
@@ -203,7 +206,10 @@ impl<'d> Part<'d> {
             .filter(|file| !file.source.text.starts_with("#!") && mentions_stanza(&file.source.text))?
             .rendered
             .server_text();
-        let found = shape(&text.source.text).filter(|_| !is_other_language(&file.path))?;
+        if is_other_language(&file.path) {
+            return None;
+        }
+        let found = shape(&text.source.text)?;
         Some(Self { file, has_storage: found.has_storage, has_seal: found.has_seal })
     }
 }

@@ -120,7 +120,7 @@ impl<'f> Task<'f> {
     pub fn argument(&self, names: &[&str]) -> Option<Evaluated> {
         let node = names.iter().find_map(|name| self.arguments.at(name))?;
         let found = Evaluated::of(&self.files.expanded(node, &self.scope));
-        (!found.value.is_none() || found.is_guess).then_some(found)
+        if !found.value.is_none() || found.is_guess { Some(found) } else { None }
     }
 
     pub fn text(&self, names: &[&str]) -> String {
@@ -145,7 +145,7 @@ impl<'f> Task<'f> {
     /// Where Ansible looks for a file of a kind such as `templates`.
     pub fn search_path(&self, kind: &str) -> Vec<PathBuf> {
         let task_folder = folder_of(&self.place().file);
-        let first = (kind == "tasks").then(|| task_folder.clone());
+        let first = if kind == "tasks" { Some(task_folder.clone()) } else { None };
         let roots = self.roles.iter().rev().cloned().chain([task_folder, folder_of(&self.play.file)]);
         first.into_iter().chain(roots.flat_map(|root| [root.join(kind), root])).collect()
     }
@@ -173,7 +173,7 @@ impl<'f> Task<'f> {
                     .extend(self.files.tree.below(&folder).filter_map(|file| Some((name(file)?, file))));
             }
         }
-        jinja::render(template, &self.scope, &includable).filter(|_| !is_encrypted(&template.text))
+        if is_encrypted(&template.text) { None } else { jinja::render(template, &self.scope, &includable) }
     }
 
     /// An argument as the content of a file. Ansible writes a mapping as JSON.

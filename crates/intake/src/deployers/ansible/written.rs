@@ -105,7 +105,10 @@ impl<'v> Disk<'v> {
         let special = task.argument(&["special_time"]).map(|word| format!("@{}", word.text()));
         let schedule = special.unwrap_or_else(|| CRON_FIELDS.map(field).join(" "));
         let off = if task.argument(&["disabled"]).is_some_and(|flag| is_yes(&flag.value)) { "#" } else { "" };
-        let Some(job) = task.argument(&["job"]).filter(|_| !task.arguments.is_on("env")) else { return };
+        if task.arguments.is_on("env") {
+            return;
+        }
+        let Some(job) = task.argument(&["job"]) else { return };
         let line = format!("{off}{schedule} root {}\n", job.text().trim()).replace(GAP, UNKNOWN);
         let is_sure =
             task.is_sure_of(&CRON_FIELDS) && task.is_sure_of(&["special_time", "disabled", "state"]);

@@ -117,6 +117,8 @@ fn monitoring_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
     let named = machine.files.placed.iter().filter(|(file, _)| is_named(&file.to_string_lossy()));
     let mut files: Vec<_> =
         named.map(|(_, text)| &text.source).filter(|source| rules::is_rule_file(source)).collect();
-    files.extend(machine.files.placed.get(&path).filter(|_| !files.is_empty()).map(|text| &text.source));
+    if !files.is_empty() {
+        files.extend(machine.files.placed.get(&path).map(|text| &text.source));
+    }
     files
 }

@@ -138,7 +138,10 @@ fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Contain
             .any(|key| service.get(key).is_some_and(|words| words.mentions("server")));
         let nearest =
             service.place.file.ancestors().skip(1).find_map(|folder| tree.get(&folder.join("Dockerfile")));
-        let Some(file) = nearest.filter(|_| is_own && starts_server) else { return };
+        if !is_own || !starts_server {
+            return;
+        }
+        let Some(file) = nearest else { return };
         container.image = Image::built(file, folder(&file.file), &arguments, None, tree);
         container.doubt = Some("nothing shows that the service's image is built from that Dockerfile");
         file
@@ -242,7 +245,7 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
         RestartPolicy {
             name: format!("`restart: {policy}`"),
             delay: if is_swarm { of_swarm } else { Span::from_ms(100) },
-            max_delay: (!is_swarm).then_some(Span::from_secs(60)),
+            max_delay: if is_swarm { None } else { Some(Span::from_secs(60)) },
             starts: if *restarts { attempts.map(|attempts| attempts.saturating_add(1)) } else { Some(1) },
             within: None,
         }

@@ -101,7 +101,7 @@ impl Project {
     }
 
     fn load(&mut self, path: &Path, tree: &Tree) -> Option<Node> {
-        let source = tree.get(path).filter(|_| self.files.len() < FILES_MAX);
+        let source = if self.files.len() < FILES_MAX { tree.get(path) } else { None };
         self.files.extend(source.map(|source| source.file.clone()));
         let mut document = source.and_then(|source| yaml_tree::documents(source).ok()?.into_iter().next());
         // The tree has no tags, so what they remove would stay.

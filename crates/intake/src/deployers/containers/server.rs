@@ -160,7 +160,7 @@ impl<'c> ContainerServer<'c> {
         let image = &self.container.image;
         let product = if self.command.program() == "bao" { Product::OpenBao } else { Product::Vault };
         let is_named = !image.release.product.is_known() && names_the_server(&image.name);
-        let tag = file_name(&image.name).split_once(':').filter(|_| is_named);
+        let tag = if is_named { file_name(&image.name).split_once(':') } else { None };
         let version = tag.and_then(|(_, tag)| release::of_text(product, tag)?.version);
         let reason =
             format!("the command and the image of the service at {} suggest it", self.container.place);
@@ -177,7 +177,11 @@ impl<'c> ContainerServer<'c> {
         let advice =
             "Set its command to `server`. Copy out what you need first, because that replaces the container.";
         let found = Finding::of_harm(Code::DevMode, Harm::DoesNotStart, what).advising(advice);
-        (mode(&self.command) == Some(Mode::DevServer)).then(|| found.at([self.container.place.clone()]))
+        if mode(&self.command) == Some(Mode::DevServer) {
+            Some(found.at([self.container.place.clone()]))
+        } else {
+            None
+        }
     }
 
     pub fn image_does_not_start(&self) -> Option<Finding> {
@@ -209,7 +213,8 @@ impl<'c> ContainerServer<'c> {
 
     pub fn store_without_volume(&self) -> Option<Finding> {
         let node = self.node.as_ref().filter(|node| node.is_raft() || node.storage.value == "file")?;
-        let of_variable = self.command.variable("RAFT_PATH").filter(|_| node.is_raft()).map(str::to_owned);
+        let of_variable =
+            if node.is_raft() { self.command.variable("RAFT_PATH").map(str::to_owned) } else { None };
         let path = of_variable.or_else(|| Some(node.storage_option("path")?.value))?;
         let store = self.run.files.absolute(&path);
         let mounts = &self.container.mounts;
@@ -220,10 +225,13 @@ impl<'c> ContainerServer<'c> {
                     is removed, the next one starts empty.";
         let advice = "Stop the container and copy the store out of it first, because a new mount \
                       replaces the container. Then mount that copy at the storage's `path`.";
-        (!is_open && !holding.is_some_and(|mount| mount.is_lasting)).then(|| {
+        if is_open || holding.is_some_and(|mount| mount.is_lasting) {
+            return None;
+        }
+        Some(
             Finding::of_harm(Code::NoVolume, Harm::LosesData, what)
                 .at([self.container.place.clone(), node.storage.place.clone()])
-                .advising(advice)
-        })
+                .advising(advice),
+        )
     }
 }

@@ -24,7 +24,9 @@ pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
             let certainty = if is_doubtful { Certainty::Doubtful } else { Certainty::Sure };
             machine.files.placed.insert(path.clone(), Text { source: source.clone(), certainty });
         }
-        deployed.installed.extend(paths.is_empty().then_some(source));
+        if paths.is_empty() {
+            deployed.installed.push(source);
+        }
     }
     if cloud_init::is_one(script) {
         cloud_init::run(script, &mut machine)

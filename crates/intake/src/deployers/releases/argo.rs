@@ -49,7 +49,9 @@ fn of_source(source: &Node, application: &Object, files: &Files) -> Option<Bundl
     let path = source.text("path")?;
     let folder = files.in_repository(&application.node.place, path)?;
     let mut bundle = Bundle::default();
-    if let Some(file) = files.kustomization(&folder).filter(|_| source.get("helm").is_none()) {
+    if let Some(file) = files.kustomization(&folder)
+        && source.get("helm").is_none()
+    {
         let mut kustomize = Kustomize::new(files);
         bundle = kustomize.build(file);
         source.get("kustomize").into_iter().for_each(|spec| kustomize.finish(spec, &folder, &mut bundle));

@@ -93,7 +93,10 @@ fn tie(object: &Object, server: &HelmServer, files: &Files) -> Option<Tie> {
         has_same_start && ours.unit == theirs.unit && (agree(own, other) || has_same_namespace);
     let fits =
         is_in_output || has_same_unit || other.is_none() || own == other || has_same_start && own.is_none();
-    fits.then(|| Tie {
+    if !fits {
+        return None;
+    }
+    Some(Tie {
         is_in_output,
         has_same_unit,
         has_same_start,

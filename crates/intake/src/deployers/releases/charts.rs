@@ -34,7 +34,9 @@ pub fn open(mut install: Install, files: &Files, servers: &mut Vec<HelmServer>) 
         install.layers.splice(..0, defaults.map(|file| Layer::file(file.path.clone(), &file.place())));
         bundle.reached.insert(folder.join("Chart.yaml"));
         leads_on = may_deploy(folder, files);
-        if let Some(chart) = files.get(&folder.join("Chart.yaml")).filter(|_| leads_on && defaults.is_none())
+        if leads_on
+            && defaults.is_none()
+            && let Some(chart) = files.get(&folder.join("Chart.yaml"))
         {
             install.origin.move_to(chart, files);
         }
@@ -175,7 +177,7 @@ impl Opened {
         let values = self.values.clone();
         let hidden = self.hidden.clone();
         let release = Release { product, version, values, hidden, is_identified, likely_base: None };
-        runs_servers(&self.values).then(|| Form::Release(Box::new(release)))
+        if runs_servers(&self.values) { Some(Form::Release(Box::new(release))) } else { None }
     }
 
     fn other(&mut self, product: Product) -> Form {
@@ -200,7 +202,7 @@ impl Opened {
         }
         let has_keys = has_official_keys(&self.values);
         if !has_keys && (repository.is_some() || self.values.at("server.replicaCount").is_some()) {
-            return runs_servers(&self.values).then(|| self.other(product));
+            return if runs_servers(&self.values) { Some(self.other(product)) } else { None };
         }
         if !has_keys || repository.is_some() {
             self.doubt("is about a chart that is not known to be the official one");
@@ -212,7 +214,7 @@ impl Opened {
     fn generic(&mut self, chart: &str, bundle: &mut Bundle) -> Option<Form> {
         let is_app_template = chart == "app-template";
         for mut node in embedded(&self.values).into_iter().cloned() {
-            if let Some(spec) = node.at("spec.spec").filter(|_| is_app_template).cloned() {
+            if is_app_template && let Some(spec) = node.at("spec.spec").cloned() {
                 node.set("spec", spec);
             }
             if files::name(&node).is_empty() {
@@ -226,13 +228,16 @@ impl Opened {
             bundle.objects.push(object);
         }
         let has_server = bundle.objects.iter().any(|object| kubernetes::is_server(&object.node));
-        let product = Product::from_name(&self.install.name).filter(|_| !has_server)?;
+        if has_server {
+            return None;
+        }
+        let product = Product::from_name(&self.install.name)?;
         if has_official_keys(&self.values) {
             self.doubt("is about a chart that is not known to be the official one");
             return self.official(product, None, false);
         }
         let is_image = |word: &str| word.contains('/') && release::of_image(word).is_some();
-        self.values.words().split(' ').any(is_image).then(|| self.other(product))
+        if self.values.words().split(' ').any(is_image) { Some(self.other(product)) } else { None }
     }
 
     fn local(&mut self, folder: &Path, files: &Files, bundle: &mut Bundle) -> Option<Form> {
@@ -274,9 +279,11 @@ impl Opened {
         let is_explained =
             listed.iter().any(|dependency| dependency.text("name").and_then(Product::from_name).is_some())
                 || bundle.objects.iter().any(|object| kubernetes::is_server(&object.node));
-        product
-            .filter(|_| !is_explained && templates.iter().any(is_workload))
-            .map(|product| self.other(product))
+        if !is_explained && templates.iter().any(is_workload) {
+            product.map(|product| self.other(product))
+        } else {
+            None
+        }
     }
 
     fn template(&self, file: &File, context: &Node) -> Bundle {

@@ -150,7 +150,7 @@ fn environment(server: &HelmServer, all: &[HelmServer], files: &Files) -> Option
     let usual = server.origin.environment(files);
     if twins.is_empty() || usual.is_some() && twins.iter().all(|twin| twin.origin.environment(files) != usual)
     {
-        return usual.filter(|_| files.environment(file).is_none()).map(str::to_owned);
+        return if files.environment(file).is_none() { usual.map(str::to_owned) } else { None };
     }
     let names = |server: &HelmServer| {
         [&server.origin.names[..], server.namespace.as_slice(), std::slice::from_ref(&server.name)].concat()

@@ -182,7 +182,7 @@ fn disputed(likely: &Deployed, certain: &Deployed) -> Option<Code> {
     let has = |reading: &Deployed, code| reading.findings.iter().any(|finding| finding.code == code);
     let grave = likely.findings.iter().chain(&certain.findings).filter(|finding| finding.harm < Harm::Outage);
     let code = grave.map(|finding| finding.code).find(|code| has(likely, *code) != has(certain, *code));
-    code.filter(|_| texts(likely) == texts(certain))
+    if texts(likely) == texts(certain) { code } else { None }
 }
 
 /// Turns every fact into a guess that is not the same in what is certain.

@@ -93,7 +93,11 @@ impl File<'_> {
         self.documents.get_or_init(|| {
             // YAML reads `a: {{ b }}` as a mapping.
             let plain = documents(self.source).and_then(|documents| {
-                let tag = self.has("{{").then(|| documents.iter().find_map(|node| self.bare_tag(node)));
+                let tag = if self.has("{{") {
+                    Some(documents.iter().find_map(|node| self.bare_tag(node)))
+                } else {
+                    None
+                };
                 tag.flatten().map_or(Ok(documents), Err)
             });
             plain.map(|documents| Parsed { documents, fault: None }).unwrap_or_else(|place| {
@@ -108,7 +112,7 @@ impl File<'_> {
             return node.children().find_map(|child| self.bare_tag(child));
         }
         let line = self.source.text.lines().nth(node.place.line.checked_sub(1)?)?;
-        (line.contains("{{") && !line.contains("{}")).then(|| node.place.clone())
+        if line.contains("{{") && !line.contains("{}") { Some(node.place.clone()) } else { None }
     }
 
     fn has_objects(&self) -> bool {

@@ -75,7 +75,9 @@ impl Cluster<'_> {
         let mut origin = unit.origin.clone();
         let mut substituted =
             bundle.objects.iter_mut().filter(|object| is_substituted(&object.node)).peekable();
-        if let Some(post_build) = spec.get("postBuild").filter(|_| substituted.peek().is_some()) {
+        if substituted.peek().is_some()
+            && let Some(post_build) = spec.get("postBuild")
+        {
             let variables = self.variables(post_build, unit);
             for object in substituted {
                 rewrite(&mut object.node, "${", &mut |source| variables.substitute(&source.text));
@@ -148,7 +150,7 @@ impl Cluster<'_> {
         }
         for item in spec.list("chart.spec.valuesFiles") {
             let path = self.files.in_repository(&item.place, item.as_text()?);
-            let path = path.filter(|_| matches!(install.chart, Chart::Local(_)));
+            let path = if matches!(install.chart, Chart::Local(_)) { path } else { None };
             install.layers.push(Layer::file(path.unwrap_or_default(), &item.place));
         }
         let mut targeted = Vec::new();
@@ -159,7 +161,7 @@ impl Cluster<'_> {
             install.origin.files.extend(source.into_iter().flat_map(|source| source.origin.files));
             match reference.text("targetPath") {
                 Some(path) => {
-                    let value = values.filter(|_| files::kind(reference) != "Secret");
+                    let value = if files::kind(reference) != "Secret" { values } else { None };
                     let value = value.unwrap_or_else(|| Node::from_text(ELLIPSIS, &reference.place));
                     targeted.push(Layer::Set(path.to_owned(), value));
                 }
@@ -273,7 +275,8 @@ impl Variables {
         {
             let split = [":=", ":-", "="].iter().find_map(|sign| expression.split_once(sign));
             let set = self.values.get(split.map_or(expression, |(name, _)| name)).map(String::as_str);
-            let default = split.map(|(_, default)| default.trim_matches('"')).filter(|_| self.are_complete);
+            let default =
+                if self.are_complete { split.map(|(_, default)| default.trim_matches('"')) } else { None };
             text += before;
             match set.filter(|value| !value.is_empty()).or(default) {
                 _ if before.ends_with('$') => text.extend(["{", expression, "}"]),

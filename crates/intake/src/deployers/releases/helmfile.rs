@@ -30,7 +30,7 @@ pub fn helmfile(file: &File, files: &Files) -> Bundle {
     let named = Budget::take(&file.source.file, ENVIRONMENTS_MAX, "environments", environments.iter());
     for (name, environment) in named.into_iter().chain(environments.is_empty().then_some(&unnamed)) {
         let values = state_values(&state, environment, file, files);
-        let values = values.filter(|_| name != ELLIPSIS && bases.iter().all(Option::is_some));
+        let values = if name != ELLIPSIS && bases.iter().all(Option::is_some) { values } else { None };
         let mut context = Node::empty_map(&state.place);
         context.set("Environment.Name", Node::from_text(name, &state.place));
         for key in ["Values", "StateValues", "Environment.Values"] {

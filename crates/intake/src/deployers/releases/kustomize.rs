@@ -124,10 +124,11 @@ impl<'f, 't> Kustomize<'f, 't> {
         let metadata = serde_json::json!({ "name": name, "namespace": entry.text("namespace") });
         let head = serde_json::json!({ "apiVersion": "v1", "kind": kind, "metadata": metadata });
         let earlier = bundle.objects.iter().position(|object| object.is(kind, name, entry.text("namespace")));
-        let mut object = match earlier.filter(|_| matches!(entry.text("behavior"), Some("merge" | "replace")))
-        {
-            Some(index) => bundle.objects.remove(index),
-            None => Object::new(Node::from_json(&head, &entry.place)),
+        let mut object = match earlier {
+            Some(index) if matches!(entry.text("behavior"), Some("merge" | "replace")) => {
+                bundle.objects.remove(index)
+            }
+            _ => Object::new(Node::from_json(&head, &entry.place)),
         };
         let data = object.node.entry(if kind == "Secret" { "stringData" } else { "data" }, &entry.place);
         data.make_map().retain(|_| entry.text("behavior") == Some("merge"));

@@ -68,7 +68,7 @@ pub fn installs_of_chart<'f>(
         Install::new(name, None, Chart::Local(chart.folder().into()), layers, origin)
     };
     let is_alone = !is_installed && !overlays.iter().any(|file| replaces_base(file, files));
-    let alone = is_alone.then(|| (chart, install(None)));
+    let alone = if is_alone { Some((chart, install(None))) } else { None };
     alone.into_iter().chain(overlays.iter().map(|file| (*file, install(Some(file))))).collect()
 }
 
@@ -218,7 +218,7 @@ fn bare<'f>(file: &'f File<'f>) -> Option<Bare<'f>> {
         .iter()
         .find(|(key, node)| Product::from_name(key).is_some() && has_official_keys(node));
     let own = is_whole.then_some(document).or(wrapped.map(|(_, node)| node));
-    let values = own.cloned().or_else(|| nested(document).filter(|_| file.mentions_server))?;
+    let values = own.cloned().or_else(|| if file.mentions_server { nested(document) } else { None })?;
     let product = wrapped.and_then(|(key, _)| Product::from_name(key)).or(product);
     Some(Bare { file, values, product, is_nested: own.is_none() })
 }

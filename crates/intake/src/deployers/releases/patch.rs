@@ -78,7 +78,12 @@ pub fn apply(object: &mut Object, patch: &Node) -> Option<()> {
         .make_map()
         .retain(|(key, _)| key != "name" && key != "namespace");
     let merges_lists = MERGED_KINDS.contains(&object.kind());
-    patch.get("$patch").is_none().then(|| merge(&mut object.node, &patch, "", merges_lists))
+    if patch.get("$patch").is_none() {
+        merge(&mut object.node, &patch, "", merges_lists);
+        Some(())
+    } else {
+        None
+    }
 }
 
 fn merge(node: &mut Node, patch: &Node, field: &str, merges_lists: bool) {
@@ -107,7 +112,9 @@ fn merge(node: &mut Node, patch: &Node, field: &str, merges_lists: bool) {
                 let mut own =
                     index.map_or_else(|| Node::empty_map(&item.place), |index| untouched.remove(index));
                 merge(&mut own, item, "", merges_lists);
-                node.make_list().extend((!deletes(item)).then_some(own));
+                if !deletes(item) {
+                    node.make_list().push(own);
+                }
             }
             node.make_list().append(&mut untouched);
         }

@@ -17,13 +17,13 @@ pub fn doubt(url: &Node, path: &str, found: &Path, files: &Files) -> Option<Plac
         remotes(root).or_else(|| of_flux(root, files)).or_else(|| most_fitting(root, files))
     });
     let cause = "names a repository that may not be the one with these files";
-    (!names.as_ref()?.contains(&named)).then(|| clause(&url.place, cause))
+    if names.as_ref()?.contains(&named) { None } else { Some(clause(&url.place, cause)) }
 }
 
 /// Mirrors and forks differ in the rest of the URL.
 fn name(url: &str) -> Option<String> {
     let last = url.trim().trim_end_matches('/').rsplit(['/', ':']).next()?;
-    (!last.contains(['{', '}'])).then(|| last.trim_end_matches(".git").to_lowercase())
+    if last.contains(['{', '}']) { None } else { Some(last.trim_end_matches(".git").to_lowercase()) }
 }
 
 fn remotes(root: &Path) -> Option<Vec<String>> {

@@ -101,7 +101,10 @@ impl Script<'_> {
     fn path(&self, text: &str) -> Option<PathBuf> {
         let text = text.strip_prefix(ELLIPSIS).and_then(|rest| rest.strip_prefix('/')).unwrap_or(text);
         let folders = self.folder.as_deref().into_iter().chain(self.file.folder().ancestors());
-        let mut paths = folders.map(|folder| normalised(&folder.join(text))).filter(|_| text != ELLIPSIS);
+        if text == ELLIPSIS {
+            return None;
+        }
+        let mut paths = folders.map(|folder| normalised(&folder.join(text)));
         paths.find(|path| !self.files.below(path).is_empty() || !self.files.matching(path).is_empty())
     }
 

@@ -152,8 +152,10 @@ fn doubt_installs(target: &Node, installs: &mut [Install]) {
 
 fn doubt_replaced(target: &Node, bundle: &mut Bundle) {
     let is_harmless = |path: &Node| ["host", "annotations"].iter().any(|word| path.mentions(word));
-    let Some(select) = target.get("select").filter(|_| !target.list("fieldPaths").iter().all(is_harmless))
-    else {
+    if target.list("fieldPaths").iter().all(is_harmless) {
+        return;
+    }
+    let Some(select) = target.get("select") else {
         return;
     };
     for object in bundle.objects.iter_mut().filter(|object| patch::selects(select, object)) {
@@ -240,7 +242,7 @@ fn changed_image(image: &str, entry: &Node) -> Option<String> {
     if let Some(text) = entry.as_text() {
         let (old, new) = text.split_once('=').unwrap_or((text, text));
         let kept_tag = if split_image(new).1.is_empty() { tag } else { "" };
-        return (split_image(old).0 == name).then(|| format!("{new}{kept_tag}"));
+        return if split_image(old).0 == name { Some(format!("{new}{kept_tag}")) } else { None };
     }
     entry.text("name").filter(|old| *old == name || *old == image)?;
     let signs = [("newTag", ':'), ("digest", '@')];

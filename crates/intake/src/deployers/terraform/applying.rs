@@ -80,6 +80,6 @@ pub fn reimages(resource: &Resource, stack: &Stack) -> Option<bool> {
         if switches.contains(&Some(false)) { Some(false) } else { switches[0].and(switches[1]) }
     });
     // A state does not show the features, and Terragrunt may generate them.
-    let by_default = stack.entry.is_none().then_some(true);
-    answers.reduce(|one, other| one.filter(|_| one == other)).unwrap_or(by_default)
+    let by_default = if stack.entry.is_none() { Some(true) } else { None };
+    answers.reduce(|one, other| if one == other { one } else { None }).unwrap_or(by_default)
 }

@@ -125,8 +125,11 @@ fn linking_arguments(block: &Value) -> Vec<(Value, &'static str)> {
 }
 
 fn other_port(attachment: &Resource, pool: &Resource) -> Doubt {
-    (attachment.values.get("port")?.text() != pool.values.get("port")?.text())
-        .then(|| "the machines are attached with another port".into())
+    if attachment.values.get("port")?.text() != pool.values.get("port")?.text() {
+        Some("the machines are attached with another port".into())
+    } else {
+        None
+    }
 }
 
 /// Why the pool may get no requests.

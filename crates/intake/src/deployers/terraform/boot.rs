@@ -64,18 +64,18 @@ fn provisioned(provisioner: &Value) -> Option<Value> {
     };
     let doubt = provisioner.doubt_at("content").or_else(|| provisioner.doubt_at("inline"));
     let counts = !script.is_empty() && provisioner.get("when").is_none();
-    counts.then(|| Value::from(script).within(provisioner).doubted(&doubt))
+    if counts { Some(Value::from(script).within(provisioner).doubted(&doubt)) } else { None }
 }
 
 pub fn follow(scripts: &[Value], place: &Place, deployed: &mut Deployed) {
     let mut certain = deployed.clone();
     for script in scripts {
-        match script.source(place).filter(|_| !script.is_unknown()) {
-            Some(source) => {
+        match script.source(place) {
+            Some(source) if !script.is_unknown() => {
                 hosts::follow(&source, deployed);
                 deployed.take(&source.file, FileRole::BootScript);
             }
-            None => leave_unread(deployed, place, "the boot script of the resource"),
+            _ => leave_unread(deployed, place, "the boot script of the resource"),
         }
     }
     if scripts.iter().any(Value::is_unknown) {

@@ -127,7 +127,7 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
     for (machines, of_machines) in cluster.iter().zip(&scripts) {
         let Some(first) = of_machines.first() else { continue };
         let sharing = cluster.iter().zip(&scripts).filter_map(|(other, theirs)| {
-            theirs.iter().any(|script| script.place(1) == first.place(1)).then_some(*other)
+            if theirs.iter().any(|script| script.place(1) == first.place(1)) { Some(*other) } else { None }
         });
         let effect = Effect::of_boot_script(machines, stack);
         let text = effect.warning("an edit of the boot script", &sharing.collect::<Vec<_>>(), settings);
@@ -150,7 +150,9 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
 fn boot_scripts(machines: &Machines, stack: &Stack) -> Vec<Source> {
     let Resource { values, place, .. } = machines.resource;
     let mut scripts = boot::user_data(values, stack);
-    if let Some(template) = template(values, stack).filter(|_| scripts.is_empty()) {
+    if scripts.is_empty()
+        && let Some(template) = template(values, stack)
+    {
         scripts = boot::user_data(&template, stack);
     }
     scripts.iter().filter_map(|script| script.source(place)).collect()

@@ -32,7 +32,9 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
         None => of_arguments(&DISKS, &machine, OF_DISK).pop(),
     };
     let mut found = of_arguments(&MACHINES, &machine, OF_MACHINE);
-    found.extend(disk.filter(|_| settings.has_local_store));
+    if settings.has_local_store {
+        found.extend(disk);
+    }
     found.extend(cluster[0].scripts.iter().map(|script| unpinned(script, &resource.place)));
     if let Some(&nodes) = deployed.facts.nodes.value().filter(|nodes| **nodes > 2 && settings.has_local_store)
     {
@@ -79,7 +81,10 @@ fn unpinned(script: &Value, place: &Place) -> Option<Sighting> {
             && has(&["vault", "openbao"])
             && !has(&["&&"])
     };
-    let line = source.text.lines().position(installs).filter(|_| !source.mentions_any(&["Pin-Priority"]))?;
+    if source.mentions_any(&["Pin-Priority"]) {
+        return None;
+    }
+    let line = source.text.lines().position(installs)?;
     Some(Sighting::new(Property::UnpinnedVersion, &source.place(line + 1)))
 }
 
@@ -116,7 +121,7 @@ fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'s
             .filter(|_| is_rolling),
         is(values, "upgrade_mode", "Automatic").then_some((nodes, "upgrade_mode")),
     ];
-    ways.into_iter().flatten().max().filter(|_| cluster.len() == 1)
+    if cluster.len() == 1 { ways.into_iter().flatten().max() } else { None }
 }
 
 /// The argument whose change replaces a machine through `cause`.
@@ -180,6 +185,9 @@ fn single_gateway(stack: &Stack) -> Option<Sighting> {
         resource.kind == "aws_vpc_endpoint" && is(&resource.values, "vpc_endpoint_type", "Interface")
             || resource.values.get("endpoints").is_some()
     };
-    (gateway.doubt().is_none() && !stack.resources.iter().any(may_reach_kms))
-        .then(|| Sighting::new(Property::KmsBehindOneGateway, &gateway.place))
+    if gateway.doubt().is_none() && !stack.resources.iter().any(may_reach_kms) {
+        Some(Sighting::new(Property::KmsBehindOneGateway, &gateway.place))
+    } else {
+        None
+    }
 }

@@ -98,7 +98,7 @@ fn of_neighbours(stack: &Stack, tree: &Tree) -> Option<Deployed> {
     facts.zones = machines::zones(&likely, stack).unwrap_or_default().doubted(reason);
     facts.route = balancers::unattached(stack);
     let adds = facts.nodes.value().is_some() || facts.route.value().is_some() || !stack.skipped.is_empty();
-    adds.then_some(deployed)
+    if adds { Some(deployed) } else { None }
 }
 
 /// `vault_server` is, and neither `vault_bastion` nor a database is.
@@ -133,7 +133,9 @@ fn neighbour(stack: &Stack, tree: &Tree) -> Option<Deployed> {
             let mut deployed = Deployed::new("a Terraform module", module.entry.clone());
             read_file(source, &variables, stack, &mut deployed);
             deployed.facts = deployed.facts.or(of_variables(&variables, &module.entry));
-            found.extend((!deployed.configurations.is_empty()).then_some((&source.file, deployed)));
+            if !deployed.configurations.is_empty() {
+                found.insert(&source.file, deployed);
+            }
         }
     }
     found.pop_first().filter(|_| found.is_empty()).map(|(_, deployed)| deployed)

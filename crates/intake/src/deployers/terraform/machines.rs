@@ -84,7 +84,9 @@ pub fn all(stack: &Stack) -> Vec<Machines<'_>> {
             continue;
         }
         let mut scripts = boot::scripts(&resource.values, stack);
-        if let Some(template) = template(&resource.values, stack).filter(|_| scripts.is_empty()) {
+        if scripts.is_empty()
+            && let Some(template) = template(&resource.values, stack)
+        {
             scripts = boot::scripts(&template, stack);
         }
         scripts.extend(provisioned.remove(&*resource.address).unwrap_or_default());
@@ -137,9 +139,11 @@ impl Machines<'_> {
             stack.resources.iter().filter(|other| other.kind.contains("autoscale")).find_map(|scaler| {
                 let target = scaler.values.get("target").or(scaler.values.get("target_resource_id"))?;
                 let least = scaler.values.get("autoscaling_policy.min_replicas");
-                least
-                    .or(scaler.values.get("profile.capacity.minimum"))
-                    .filter(|_| self.resource.is_named_by(&target))
+                if self.resource.is_named_by(&target) {
+                    least.or(scaler.values.get("profile.capacity.minimum"))
+                } else {
+                    None
+                }
             });
         let size = scaled.or_else(|| group.sizes.iter().find_map(|path| values.get(path)));
         // A plan that moves the limits still has the present capacity.
@@ -192,7 +196,8 @@ fn zones_of_subnet(subnet: &Value, stack: &Stack) -> Vec<Value> {
     if named.is_empty() {
         return vec![stand_in(subnet.clone())];
     }
-    let may_be_fewer = (named.len() > 1).then(|| "only some of those subnets may be used".into());
+    let may_be_fewer =
+        if named.len() > 1 { Some("only some of those subnets may be used".into()) } else { None };
     let zone = |resource: &&Resource| {
         let zone = resource.values.get("availability_zone").or(resource.values.get("availability_zone_id"));
         let zone =

@@ -43,7 +43,7 @@ fn of_stack(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
     if found.is_empty() {
         found = likeness::find(stack, tree);
     }
-    let shared = (found.len() > 1).then_some("its root module deploys several clusters");
+    let shared = if found.len() > 1 { Some("its root module deploys several clusters") } else { None };
     for deployed in &mut found {
         deployed.environment.clone_from(&stack.environment);
         deployed.is_example = stack.is_example;

@@ -18,7 +18,7 @@ const PERFORMANCE_STANDBY: u16 = 473;
 
 pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, deployed: &mut Deployed) {
     let loses_store = settings.has_local_store && group.values.get("stateful_disk").is_none();
-    if let Some(value) = under_new_names(group).filter(|_| loses_store) {
+    if loses_store && let Some(value) = under_new_names(group) {
         deployed.operations.notes.replacing_group = Some(Placed { value, place: group.place.clone() });
     }
     let store = match (loses_store, leaves_disk(&group.values, links.stack)) {
@@ -28,7 +28,10 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
     };
     let does_harm = loses_store || settings.is_unsealed_by_people;
     for backend in deciding_checks(group, links) {
-        let Some(check) = backend.check().filter(|_| backend.checks_one_of(&settings.ports)) else {
+        if !backend.checks_one_of(&settings.ports) {
+            continue;
+        }
+        let Some(check) = backend.check() else {
             continue;
         };
         let request = HealthRequest { method: "GET", uri: &check.path };
@@ -69,7 +72,7 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
         }
         let places = [&group.place].into_iter().chain(basis.place()).cloned().collect();
         let check = GroupCheck { store, is_on_aws: group.kind.starts_with("aws_"), places };
-        let guess = (!basis.is_known()).then_some("the group replaces machines by that check");
+        let guess = if basis.is_known() { None } else { Some("the group replaces machines by that check") };
         deployed.operations.details.group_checks.push((state, Uncertain::new(check, guess)));
     }
 }
@@ -89,7 +92,7 @@ fn under_new_names(Resource { kind, values, .. }: &Resource) -> Option<Replacing
     } else {
         let substitutes = is("update_policy.minimal_action", "REPLACE")
             && !is("update_policy.replacement_method", "RECREATE");
-        (is("update_policy.type", "PROACTIVE") && substitutes).then_some(Replacing::AllMachines)
+        if is("update_policy.type", "PROACTIVE") && substitutes { Some(Replacing::AllMachines) } else { None }
     }
 }
 

@@ -49,7 +49,10 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
     let name = chart.trim_end_matches('/').rsplit('/').next()?;
     let (name, variant) = name.split_once('-').unwrap_or((name, ""));
     let is_of_server = matches!(variant, "" | "helm") || variant.starts_with(|c: char| c.is_ascii_digit());
-    let product = Product::from_name(name).filter(|_| is_of_server)?;
+    if !is_of_server {
+        return None;
+    }
+    let product = Product::from_name(name)?;
     let is_local = chart.starts_with(['/', '.']);
     let origin = arguments.text_at("repository").unwrap_or_else(|| chart.clone());
     let is_official = !is_local && (origin.contains("hashicorp") || origin.contains("openbao"));
@@ -65,7 +68,7 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
         doubt: resource.doubt(),
     };
     let folder = stack.modules.first().map_or(Path::new(""), |root| &root.folder).join(&chart);
-    let defaults = tree.get(&folder.join("values.yaml")).filter(|_| is_local);
+    let defaults = if is_local { tree.get(&folder.join("values.yaml")) } else { None };
     for document in defaults.and_then(|source| yaml_tree::documents(source).ok()).into_iter().flatten() {
         layers.values.merge(document);
     }
@@ -79,7 +82,7 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
         namespace: arguments.text_at("namespace"),
         values: layers.values,
         place: place.clone(),
-        hidden_values: (!layers.is_complete).then(|| HIDDEN.to_owned()),
+        hidden_values: if layers.is_complete { None } else { Some(HIDDEN.to_owned()) },
     };
     let mut deployed = kubernetes::of_release(&release, beside).ok()?;
     deployed.place = resource.entry.clone();

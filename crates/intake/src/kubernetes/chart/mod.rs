@@ -66,7 +66,7 @@ impl Values {
             json!({ "selector": { "matchLabels": value("matchLabels", default) }, "endpoints": [endpoint] });
         let is_on =
             self.is_on(&format!("{key}.enabled")) || self.is_on("global.serverTelemetry.prometheusOperator");
-        is_on.then(|| self.object("ServiceMonitor", "", key, json!({ "spec": spec })))
+        if is_on { Some(self.object("ServiceMonitor", "", key, json!({ "spec": spec }))) } else { None }
     }
 
     fn services(&self) -> Vec<Node> {
@@ -182,7 +182,7 @@ impl Values {
         };
         let spec = json!({ "maxUnavailable": away, "selector": { "matchLabels": self.labels() } });
         let is_on = self.is_ha() && self.is_on("server.ha.disruptionBudget.enabled");
-        is_on.then(|| self.object("PodDisruptionBudget", "", key, json!({ "spec": spec })))
+        if is_on { Some(self.object("PodDisruptionBudget", "", key, json!({ "spec": spec }))) } else { None }
     }
 
     /// The variables of a client of the service with this suffix.
@@ -243,7 +243,10 @@ impl Values {
         let container = json!({ "image": "openbao/openbao-snapshot-agent", "env": [variables, bucket] });
         let job = json!({ "spec": { "template": { "spec": { "containers": [container] } } } });
         let outline = json!({ "spec": { "schedule": "=snapshotAgent.schedule", "jobTemplate": job } });
-        self.is_on("snapshotAgent.enabled")
-            .then(|| self.object("CronJob", "-snapshot", "snapshotAgent", outline))
+        if self.is_on("snapshotAgent.enabled") {
+            Some(self.object("CronJob", "-snapshot", "snapshotAgent", outline))
+        } else {
+            None
+        }
     }
 }

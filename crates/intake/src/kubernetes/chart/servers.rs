@@ -39,7 +39,9 @@ impl Values {
     fn configuration(&self) -> Source {
         let key = self.configuration_key();
         let place = self.root.place_of(key);
-        if let Some(given) = self.root.at(key).filter(|_| self.has(key)) {
+        if let Some(given) = self.root.at(key)
+            && self.has(key)
+        {
             let as_json = || Source::implied(&place, format!("{:#}\n", given.to_json()));
             let source = given.as_source().map_or_else(as_json, |text| self.render(text));
             return Source { text: stand_ins::fill(&source.text), ..source };
@@ -115,7 +117,11 @@ impl Values {
     pub fn default_tag(&self) -> Option<&'static str> {
         let key = "server.image.tag";
         let takes_empty = self.chart.product == Product::OpenBao && !self.chart.is_before([0, 17, 0]);
-        self.chart.default_tag().filter(|_| self.root.at(key).is_none() || takes_empty && !self.has(key))
+        if self.root.at(key).is_none() || takes_empty && !self.has(key) {
+            self.chart.default_tag()
+        } else {
+            None
+        }
     }
 
     fn claims(&self) -> impl Iterator<Item = &'static str> {
@@ -143,7 +149,11 @@ impl Values {
             volumes.push(json!({ "name": name, kind: { field: object } }));
             mounts.push(json!({ "name": name, "readOnly": true, "mountPath": format!("{folder}/{object}") }));
         }
-        let profile = (self.chart.product == Product::OpenBao).then(|| json!({ "type": "RuntimeDefault" }));
+        let profile = if self.chart.product == Product::OpenBao {
+            Some(json!({ "type": "RuntimeDefault" }))
+        } else {
+            None
+        };
         let context = json!({ "runAsNonRoot": true, "runAsUser": 100, "seccompProfile": profile });
         json!({
             "affinity": "=server.affinity",
@@ -168,7 +178,7 @@ impl Values {
         let sleep = json!(["sleep", "=server.preStopSleepSeconds"]);
         let context = json!({ "allowPrivilegeEscalation": false });
         let status = json!([self.chart.product.binary(), "status"]);
-        let status = (!self.has("server.readinessProbe.path")).then_some(status);
+        let status = if self.has("server.readinessProbe.path") { None } else { Some(status) };
         let command = "server.livenessProbe.execCommand";
         json!({
             "name": self.chart.product.name(),
@@ -198,7 +208,7 @@ impl Values {
         {
             probe[key] = value(key).into();
         }
-        self.is_on(&format!("server.{name}Probe.enabled")).then_some(probe)
+        if self.is_on(&format!("server.{name}Probe.enabled")) { Some(probe) } else { None }
     }
 
     fn start_command(&self) -> String {

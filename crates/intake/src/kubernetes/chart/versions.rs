@@ -91,7 +91,7 @@ impl Chart {
     pub fn ignored_keys(self) -> impl Iterator<Item = &'static str> {
         KEYS.into_iter().filter_map(move |(key, of_vault, of_openbao)| {
             let since = if self.product == Vault { of_vault } else { of_openbao };
-            (since == NEVER || self.is_before([0, since, 0])).then_some(key)
+            if since == NEVER || self.is_before([0, since, 0]) { Some(key) } else { None }
         })
     }
 }

@@ -27,7 +27,9 @@ pub fn instrument(template: &str) -> Option<String> {
     for (index, tag) in tags.iter().enumerate() {
         let lines = format!("{}, {}", tag.line, ends.get(&index).unwrap_or(&tag.line));
         let Some(new) = rewritten(tag, &lines) else {
-            Budget::fits(tag.rest.len(), CODE_BYTES_MAX, "bytes of code").then_some(())?;
+            if !Budget::fits(tag.rest.len(), CODE_BYTES_MAX, "bytes of code") {
+                return None;
+            }
             continue;
         };
         let line_ends = "\n".repeat(template[tag.range.clone()].matches('\n').count());
@@ -41,7 +43,11 @@ pub fn instrument(template: &str) -> Option<String> {
 pub fn sole_expression(text: &str) -> Option<&str> {
     let text = text.trim_end_matches('\n');
     let [tag] = &tags(text)[..] else { return None };
-    (text.starts_with("{{") && text[tag.range.end..].trim_start_matches('-') == "}}").then_some(tag.rest)
+    if text.starts_with("{{") && text[tag.range.end..].trim_start_matches('-') == "}}" {
+        Some(tag.rest)
+    } else {
+        None
+    }
 }
 
 fn rewritten(Tag { keyword, rest, .. }: &Tag, lines: &str) -> Option<String> {
@@ -142,7 +148,9 @@ fn block_ends(tags: &[Tag]) -> Option<BTreeMap<usize, usize>> {
             _ => {}
         }
         // To the parser, each `elif` is nested in the branch before it.
-        Budget::require(open.iter().map(Vec::len).sum::<usize>() <= DEPTH_MAX, Limit::Depth).then_some(())?;
+        if !Budget::require(open.iter().map(Vec::len).sum::<usize>() <= DEPTH_MAX, Limit::Depth) {
+            return None;
+        }
     }
     Some(ends)
 }

@@ -91,7 +91,7 @@ pub fn run(
     let (text, spans) =
         jinja.get_template(MAIN).ok()?.render_with_spans(()).inspect_err(record_limit).ok()?;
     let notes = std::mem::take(&mut *shared.notes());
-    (!Budget::is_spent()).then_some(Output { text, spans, notes })
+    if Budget::is_spent() { None } else { Some(Output { text, spans, notes }) }
 }
 
 /// Records a limit that minijinja enforces. An error about its depth has no kind of its own.

@@ -180,7 +180,7 @@ impl Scope {
         }
         let has = |word: &&str| code.split(|letter| !is_in_name(letter)).any(|name| name == *word);
         if result.is_undefined() {
-            return (has(&"if") && !has(&"else")).then(|| touched.judge(&"".into(), true));
+            return if has(&"if") && !has(&"else") { Some(touched.judge(&"".into(), true)) } else { None };
         }
         let judged = touched.judge(&result, CHOICES.iter().any(has));
         // A copy of a namespace could not be assigned to.

@@ -136,8 +136,9 @@ impl<'f> Life<'f> {
                 life.credential(life.credentials[lease].issued.token).map(|token| (token.end_ms, token.end));
             let lease = &mut life.credentials[lease];
             if let Some((end_ms, end)) = token.filter(|(end_ms, _)| *end_ms < lease.end_ms) {
-                (lease.end_ms, lease.end, lease.ends_with_token) =
-                    (end_ms.max(lease.last_entry().t_ms), end, true);
+                lease.end_ms = end_ms.max(lease.last_entry().t_ms);
+                lease.end = end;
+                lease.ends_with_token = true;
             }
         }
         life.requests.sort_by(|a, b| a.sent_ms.total_cmp(&b.sent_ms));
@@ -189,7 +190,8 @@ impl<'f> Life<'f> {
                     let previous_ttl_ms = held.expires_ms - held.last_entry().t_ms;
                     let is_capped = !held.renewals.is_empty() && after(*ttl_s) < t_ms + previous_ttl_ms - 1.0;
                     held.end = if is_capped { End::MaxTtl } else { held.end };
-                    (held.expires_ms, held.end_ms) = (after(*ttl_s), after(*ttl_s));
+                    held.expires_ms = after(*ttl_s);
+                    held.end_ms = after(*ttl_s);
                     held.renewals.push(entry);
                 }
             }
@@ -197,8 +199,8 @@ impl<'f> Life<'f> {
                 if let Some(held) =
                     self.credentials.get_mut(*credential as usize).filter(|held| held.end_ms > t_ms)
                 {
-                    (held.end_ms, held.end) =
-                        (t_ms, if *by_fault { End::RevokedByFault } else { End::Released });
+                    held.end_ms = t_ms;
+                    held.end = if *by_fault { End::RevokedByFault } else { End::Released };
                 }
             }
             Seen::Route { serves: false } => self.outages.push(t_ms - RESOLUTION_MS..last_ms),
@@ -212,7 +214,8 @@ impl<'f> Life<'f> {
 
     fn end_process(&mut self, t_ms: f64, exit: Option<Exit<'f>>) {
         if let Some(process) = self.processes.last_mut().filter(|process| process.ms.end >= t_ms) {
-            (process.ms.end, process.exit) = (t_ms, exit);
+            process.ms.end = t_ms;
+            process.exit = exit;
         }
     }
 

@@ -76,7 +76,9 @@ fn judge_regular_requests(life: &Life, ms: &Range<f64>, found: &mut Findings) {
     let sources = life.sources(ms);
     let mut by_mount = BTreeMap::<_, Vec<&Requests>>::new();
     for sent in life.requests_in(ms).filter(|it| it.request.is_served()) {
-        if let Some(mount) = sent.mount().filter(|_| !sources.contains_key(&*sent.request.path)) {
+        if let Some(mount) = sent.mount()
+            && !sources.contains_key(&*sent.request.path)
+        {
             by_mount.entry(mount).or_default().push(sent);
         }
     }

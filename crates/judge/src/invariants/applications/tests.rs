@@ -34,7 +34,7 @@ impl Script {
     }
 
     fn send(self, s: impl IntoIterator<Item = u32>, path: &str, status: u16, count: u32) -> Self {
-        let renews = path.ends_with("renew").then_some(LEASE);
+        let renews = if path.ends_with("renew") { Some(LEASE) } else { None };
         let request = RecordedRequest {
             method: "GET".into(),
             path: path.into(),

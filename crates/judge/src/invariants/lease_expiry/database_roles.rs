@@ -72,7 +72,7 @@ impl<'f> Watch<'f> {
             return Some(gone.previous_ms);
         }
         let (sent_ms, _, roles) = self.left?;
-        roles.iter().any(|role| role == track.user).then_some(sent_ms)
+        if roles.iter().any(|role| role == track.user) { Some(sent_ms) } else { None }
     }
 
     /// The line of the journal that shows until when the role existed.

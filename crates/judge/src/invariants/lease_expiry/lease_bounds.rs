@@ -80,7 +80,11 @@ impl Lease<'_> {
             let latest_ms = before()
                 .map(|other| other.done_ms() + ttl_ms(other))
                 .fold(self.given_ms + self.ttl_ms, f64::max);
-            (renewal.sent_ms() <= latest_ms && renewal.done_ms() >= earliest_ms).then_some(earliest_ms)
+            if renewal.sent_ms() <= latest_ms && renewal.done_ms() >= earliest_ms {
+                Some(earliest_ms)
+            } else {
+                None
+            }
         })
     }
 

@@ -243,7 +243,11 @@ fn removed_early(facts: &Facts, lease: &Lease, gone_ms: f64, entry: &Entry) -> O
     };
     let summary =
         format!("the database user of {} was removed {early_ms:.0} ms before its time{after}", lease.subject);
-    (early_ms > EARLY_MARGIN_MS).then(|| violation(code, summary, lease.evidence([line(entry)])))
+    if early_ms > EARLY_MARGIN_MS {
+        Some(violation(code, summary, lease.evidence([line(entry)])))
+    } else {
+        None
+    }
 }
 
 /// Whether the lease has ended by then despite a late renewal. That is one violation, however many requests

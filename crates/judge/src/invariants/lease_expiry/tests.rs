@@ -366,9 +366,11 @@ fn late_on_a_machine_that_was_too_busy_is_undecided_and_much_later_is_late() {
         let mut late = fates();
         late[3].gone = Some(gone);
         let mut built = run(&late, vec![], quiet());
-        for entry in built.journal.iter_mut().filter(|_| busy) {
-            if let Event::Control { stall_p99_ms, .. } = &mut entry.event {
-                *stall_p99_ms = 40.0;
+        if busy {
+            for entry in built.journal.iter_mut() {
+                if let Event::Control { stall_p99_ms, .. } = &mut entry.event {
+                    *stall_p99_ms = 40.0;
+                }
             }
         }
         found(&built)
@@ -452,7 +454,8 @@ fn a_wrong_clock_moves_the_end_by_its_offset_and_no_more() {
 #[test]
 fn a_logged_conflict_is_the_cause_of_one_late_user_of_its_role() {
     let mut fates = fates();
-    (fates[0].gone, fates[1].gone) = (Some(25e3), Some(25e3));
+    fates[0].gone = Some(25e3);
+    fates[1].gone = Some(25e3);
     for (role, logged_ms, explained) in
         [("readonly", 7_600.0, 1), ("other", 7_600.0, 0), ("readonly", 3e3, 0), ("readonly", 20e3, 0)]
     {

@@ -53,7 +53,7 @@ impl History {
                     _ if op.error == Some(ErrorKind::NotFound) => AccessKind::ReadNone,
                     _ => return None,
                 };
-                self.counts(op).then_some(found)
+                if self.counts(op) { Some(found) } else { None }
             }
             _ => None,
         }
@@ -87,7 +87,7 @@ impl History {
                     _ if op.error == Some(ErrorKind::NotFound) => Kind::ReadNone,
                     _ => return None,
                 };
-                self.counts(op).then_some(found)
+                if self.counts(op) { Some(found) } else { None }
             }
             (Write, Outcome::Failed) => {
                 // A standby refuses a check-and-set by its own, perhaps old, data.
@@ -95,13 +95,13 @@ impl History {
                 if is_conflict {
                     self.observe(op);
                 }
-                let conflict = op.expected().filter(|_| is_conflict);
+                let conflict = if is_conflict { op.expected() } else { None };
                 Some(Kind::Refused { value: digest?, conflict })
             }
             (Write, outcome) => {
                 let acknowledged = outcome == Outcome::Ok;
                 self.writes += u64::from(acknowledged);
-                let version = op.version().filter(|_| acknowledged);
+                let version = if acknowledged { op.version() } else { None };
                 Some(Kind::Write { value: digest?, version, expected: op.expected() })
             }
             (Delete | Undelete | Destroy, Outcome::Failed) => None,
@@ -113,5 +113,5 @@ impl History {
 }
 
 fn effect_in(kv_version: u8, op: &KeyOp) -> Option<KvEffect> {
-    op.op.kv_effect().filter(|_| op.op.kv_version() == Some(kv_version))
+    if op.op.kv_version() == Some(kv_version) { op.op.kv_effect() } else { None }
 }

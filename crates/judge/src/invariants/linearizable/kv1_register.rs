@@ -71,10 +71,12 @@ impl Span {
 
     fn add(&mut self, place: usize, access: &Access) {
         if access.done_us < self.shown_us {
-            (self.shown, self.shown_us) = (Some(place), access.done_us);
+            self.shown = Some(place);
+            self.shown_us = access.done_us;
         }
         if access.sent_us > self.asked_us || self.asked.is_none() {
-            (self.asked, self.asked_us) = (Some(place), access.sent_us);
+            self.asked = Some(place);
+            self.asked_us = access.sent_us;
         }
     }
 }
@@ -223,8 +225,20 @@ mod tests {
             let after = match accesses[i].kind {
                 AccessKind::Write(value) => Some(Some(value)),
                 AccessKind::Refused(_) => Some(held),
-                AccessKind::Read(value) => (held == Some(value)).then_some(held),
-                AccessKind::ReadNone => held.is_none().then_some(None),
+                AccessKind::Read(value) => {
+                    if held == Some(value) {
+                        Some(held)
+                    } else {
+                        None
+                    }
+                }
+                AccessKind::ReadNone => {
+                    if held.is_none() {
+                        Some(None)
+                    } else {
+                        None
+                    }
+                }
             };
             after.is_some_and(|after| linearizable(accesses, done | 1 << i, after))
         })
@@ -262,7 +276,8 @@ mod tests {
                 AccessKind::Read(value) if rng.random_bool(0.6) => *value = rng.random_range(0..8),
                 _ if access.done_us != OPEN => {
                     let later = rng.random_range(0..30);
-                    (access.sent_us, access.done_us) = (access.sent_us + later, access.done_us + later);
+                    access.sent_us += later;
+                    access.done_us += later;
                 }
                 _ => {}
             }

@@ -85,7 +85,9 @@ impl Found {
                 accesses.extend(chunk.foreign_writes().filter_map(|write| History::default().access(write)));
             }
             for op in chunk.ops.iter().filter(|op| op.op.kv_version() == Some(1)) {
-                accesses.extend(self.history.access(op).filter(|_| clashed.is_none()));
+                if clashed.is_none() {
+                    accesses.extend(self.history.access(op));
+                }
             }
             if chunk.is_last {
                 pieces.expect_last(chunk.ops.len());
@@ -105,7 +107,9 @@ impl Found {
             && let Some((pieces, retry)) = repeated_writes::with_attempts(facts, secret)
         {
             decided = pieces.finish();
-            self.retries.extend((decided.0 == Decision::Linearizable).then_some((secret.key, retry)));
+            if decided.0 == Decision::Linearizable {
+                self.retries.push((secret.key, retry));
+            }
         }
         match decided {
             (Decision::Linearizable, _) => {}
@@ -119,8 +123,11 @@ impl Found {
         if clashed.is_some()
             && let Some((rest, remaining, retry)) = repeated_writes::without_attempts(facts, secret)
         {
-            (accesses, clashed) = (rest, remaining);
-            self.retries.extend(clashed.is_none().then_some((secret.key, retry)));
+            accesses = rest;
+            clashed = remaining;
+            if clashed.is_none() {
+                self.retries.push((secret.key, retry));
+            }
         }
         match clashed {
             None => {}

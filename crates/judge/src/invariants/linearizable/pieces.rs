@@ -81,7 +81,7 @@ impl Piece {
                 return (Decision::Violation(self.restore(Counterexample::Answers(contradiction))), 0);
             }
         };
-        let needed = wants_fewest.then(|| unseen_writes_needed(&key)).flatten();
+        let needed = if wants_fewest { unseen_writes_needed(&key) } else { None };
         let loose = std::mem::take(&mut key.loose);
         let mut decide_with = |allowed: usize| {
             let mut plain = 0..allowed;
@@ -184,7 +184,10 @@ impl Pieces {
                 self.spare = example.map(|step| (step, earlier + unseen - used));
                 self.piece = Piece { steps: after, base: cut.version };
             }
-            (Decision::Violation(found), _) => (self.piece, self.broken) = (piece, Some(found)),
+            (Decision::Violation(found), _) => {
+                self.piece = piece;
+                self.broken = Some(found);
+            }
             (Decision::GaveUp, _) => self.is_uncut = true,
         }
     }
@@ -342,8 +345,8 @@ mod tests {
             pieces.push(*step);
             let later = &steps[place + 1..];
             let base = pieces.piece.base;
-            if let Some(future_us) =
-                later.iter().map(|step| step.sent_us).min().filter(|_| place % length == 0)
+            if let Some(future_us) = later.iter().map(|step| step.sent_us).min()
+                && place % length == 0
             {
                 pieces.settle(future_us, |value| later.iter().any(|step| step.value() == Some(value)));
                 cuts += usize::from(pieces.piece.base > base);
@@ -386,7 +389,8 @@ mod tests {
             let is_linearizable = decide(&steps) == Decision::Linearizable;
             let found = in_pieces(&steps, rng.random_range(1..6));
             assert_eq!(found.0, is_linearizable, "seed {seed}: {steps:#?}");
-            (cuts, violations) = (cuts + found.1 as u64, violations + u64::from(!is_linearizable));
+            cuts += found.1 as u64;
+            violations += u64::from(!is_linearizable);
         }
         assert!(cuts > count && violations > count / 10, "{cuts} cuts, {violations} violations");
     }

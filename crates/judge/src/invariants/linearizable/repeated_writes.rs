@@ -28,7 +28,9 @@ fn suspects(facts: &Facts, secret: &KeyHistory) -> Vec<KeyOp> {
     let mut suspects = Vec::new();
     secret.each(|op| {
         let changes = matches!(op.op.kv_effect(), Some(KvEffect::Write | KvEffect::Delete));
-        suspects.extend((changes && facts.repeater(op).is_some()).then_some(*op));
+        if changes && facts.repeater(op).is_some() {
+            suspects.push(*op);
+        }
     });
     suspects
 }
@@ -114,7 +116,8 @@ fn unseen_attempts<'s>(
     let mut named: BTreeSet<u64> = seen.iter().map(|(version, _)| *version).collect();
     for (step, version) in steps.iter().filter_map(|step| Some((step, step.version()?))) {
         let (asked_us, shown_us) = times.entry(version).or_insert((0, OPEN));
-        (*asked_us, *shown_us) = (step.sent_us.max(*asked_us), step.done_us.min(*shown_us));
+        *asked_us = step.sent_us.max(*asked_us);
+        *shown_us = step.done_us.min(*shown_us);
         named.extend(step.value().map(|_| version));
     }
     let mut until_us = OPEN;

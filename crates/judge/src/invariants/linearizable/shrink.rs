@@ -21,7 +21,7 @@ pub fn shrink(steps: &[Step]) -> Option<Vec<usize>> {
     kept.sort_by_key(|&i| steps[i].sent_us);
     let mut still_breaks = |kept: &[usize]| {
         let decision = decide_within(&only(steps, kept), CONFIGURATIONS, &mut work);
-        (work <= WORK).then_some(matches!(decision, Decision::Violation(_)))
+        if work <= WORK { Some(matches!(decision, Decision::Violation(_))) } else { None }
     };
     // Try to remove large pieces first, then single steps, until none can be removed.
     let mut piece = kept.len().div_ceil(2).max(1);

@@ -95,7 +95,7 @@ pub fn right(rng: &mut ChaCha12Rng, most: usize, deletions: bool) -> Vec<Step> {
             if applied || !open {
                 versions.push((value, false, false));
             }
-            Some(Kind::Write { value, version: (!open).then_some(newest + 1), expected })
+            Some(Kind::Write { value, version: if open { None } else { Some(newest + 1) }, expected })
         };
         let applied = rng.random_bool(0.5);
         let mut is_open = open;

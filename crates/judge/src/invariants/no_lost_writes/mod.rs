@@ -203,7 +203,7 @@ impl<'a> Compared<'a> {
                     is_lost = self.count(facts, key, op, reads.iter().zip(seen), |place| *disputed[place]);
                 }
             }
-            if let Some(loss) = overwritten(reused, key, op).filter(|_| !is_lost) {
+            if !is_lost && let Some(loss) = overwritten(reused, key, op) {
                 self.lost.push((op.sent_us, op.id), loss);
             }
         });
@@ -254,7 +254,8 @@ impl<'a> Compared<'a> {
                 Seen::Trimmed => {}
                 Seen::Behind(_) if is_disputed(place) => self.tally.disputed += 1,
                 Seen::Behind(summary) | Seen::Lost(summary) => {
-                    (compared, is_lost) = (true, true);
+                    compared = true;
+                    is_lost = true;
                     self.lost
                         .push((op.sent_us, op.id), Loss { op: *op, code, summary, proof: Ok(read.entry) });
                 }
@@ -264,7 +265,9 @@ impl<'a> Compared<'a> {
                 self.answered_instead.extend(asked.map(|version| (key, version)));
             }
         }
-        self.kept.extend((everywhere && self.lists_kept).then_some(*op));
+        if everywhere && self.lists_kept {
+            self.kept.push(*op);
+        }
         match (compared, op.version()) {
             (true, _) => {
                 self.tally.checked += 1;

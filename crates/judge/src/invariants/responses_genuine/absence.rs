@@ -64,7 +64,7 @@ impl<'f> Evidence<'f> {
         let is_earlier = |op: &KeyOp| op.done_us < read.earliest_sent_us();
         let earlier_read = |track: &RoleTrack| {
             let earlier = self.reads.get(&track.node)?;
-            (is_earlier(earlier) && keeps_role(track, earlier, read)).then_some(earlier.at)
+            if is_earlier(earlier) && keeps_role(track, earlier, read) { Some(earlier.at) } else { None }
         };
         if read.is_by_leader() {
             self.first_write.filter(is_earlier).map(|write| write.at)

@@ -169,7 +169,7 @@ impl Lifetime {
                 } else {
                     let latest_ms =
                         granted().map(|acted| acted.entry.t_ms + subject.ttl_ms).fold(last_ms, f64::max);
-                    is_certain.then_some(latest_ms)
+                    if is_certain { Some(latest_ms) } else { None }
                 }
             }
             EndRule::RevokedWith(_) | EndRule::Survives(_) => {
@@ -216,7 +216,7 @@ impl Lifetime {
         // A node that was cut off or down since then need not know of the last renewal.
         let knew_it = index == 0 && alive(f64::NEG_INFINITY, sent_ms);
         let unheard = !knew_it && was_down(facts, node, life.from_ms, seen_ms);
-        (!fresh && !unheard).then_some(life.until_ms - seen_ms)
+        if !fresh && !unheard { Some(life.until_ms - seen_ms) } else { None }
     }
 }
 
@@ -312,7 +312,7 @@ fn renewals<'a>(
                 let allowed_ms = ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, acted.entry.t_ms);
                 let summary =
                     format!("{name} was renewed through {node} {over_ms:.0} ms after its maximum TTL");
-                (over_ms >= allowed_ms).then_some((Code::RenewedPastMaxTtl, summary))
+                if over_ms >= allowed_ms { Some((Code::RenewedPastMaxTtl, summary)) } else { None }
             }
             (Some(false), _) => {
                 let early_ms = lifetime.early_ms(facts, subject, node, acted.sent_ms, acted.entry.t_ms)?;
@@ -368,9 +368,11 @@ fn without_evidence<'f>(
         let of_node = || subject.sightings.iter().filter(move |sighting| sighting.node == node);
         let held = of_node().any(|s| s.alive == Some(true) && s.entry.t_ms < end_ms);
         // After a jump back, a token that was rejected can be valid again.
-        let revived = of_node()
-            .rfind(|s| s.alive == Some(true) && s.sent_ms >= end_ms + ALIVE_GRACE_MS)
-            .filter(|_| must_be_dead);
+        let revived = if must_be_dead {
+            of_node().rfind(|s| s.alive == Some(true) && s.sent_ms >= end_ms + ALIVE_GRACE_MS)
+        } else {
+            None
+        };
         let dropped = of_node()
             .any(|s| s.alive == Some(false) && s.sent_ms >= revived.map_or(end_ms, |last| last.sent_ms));
         let kept = of_node().any(|s| {

@@ -85,7 +85,8 @@ fn an_outage_can_hide_where_the_harness_sent_nothing() {
     let mut run = follower_kill(20.0).build();
     let stalled = |op: &&mut vaultquake_model::Operation| (15_000_000..15_800_000).contains(&op.due_us);
     for op in run.history.iter_mut().filter(stalled) {
-        (op.sent_us, op.done_us) = (15_800_000, 15_802_000);
+        op.sent_us = 15_800_000;
+        op.done_us = 15_802_000;
     }
     let row = row(&run, "failover.rto");
     assert_eq!(row.verdict, Inconclusive, "{row:?}");

@@ -15,7 +15,7 @@ fn with_rules(has_own_blueprint: bool) -> SavedRun {
     scenario.blueprint.deviations = vec![Deviation { documented, tested, why }];
     scenario.replaced.objectives.insert("failover.rto".into(), None);
     scenario.deployment.rules.files.push("rules.yml".into());
-    scenario.blueprint_file = has_own_blueprint.then(|| "own.yaml".into());
+    scenario.blueprint_file = if has_own_blueprint { Some("own.yaml".into()) } else { None };
     scenario.note_own_files();
     run
 }

@@ -85,7 +85,10 @@ fn only_other_processes_and_the_hypervisor_excuse_a_failed_stage() {
         for entry in run.journal.iter_mut().filter(|entry| entry.t_ms > 10e3) {
             match &mut entry.event {
                 Event::Control { stall_p99_ms, .. } => *stall_p99_ms = stall_ms,
-                Event::Cpu { other, steal, .. } => (*other, *steal) = (others, stolen),
+                Event::Cpu { other, steal, .. } => {
+                    *other = others;
+                    *steal = stolen;
+                }
                 _ => {}
             }
         }

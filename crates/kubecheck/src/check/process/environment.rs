@@ -119,5 +119,5 @@ pub fn data_of(installation: &Installation, kind: &str, name: &str) -> Option<BT
         bytes.iter().flatten().map(|(key, it)| (key.clone(), String::from_utf8_lossy(&it.0).into_owned()));
     let data: BTreeMap<_, _> = decoded.chain(texts.clone().into_iter().flatten()).collect();
     // An operator fills an empty one later.
-    (!data.is_empty()).then_some(data)
+    if data.is_empty() { None } else { Some(data) }
 }

@@ -121,7 +121,7 @@ impl<'r> Process<'r> {
 
     fn script(&mut self, script: &str) {
         self.scripts += 1;
-        let commands = shell::commands(script).filter(|_| self.scripts <= SCRIPTS_MAX);
+        let commands = if self.scripts <= SCRIPTS_MAX { shell::commands(script) } else { None };
         // `holds` is the result of the command before, if it is known.
         let mut depth = 0_usize;
         let mut holds = None;
@@ -162,7 +162,10 @@ impl<'r> Process<'r> {
     }
 
     fn run(&mut self, words: &[String], is_certain: bool) {
-        let Some(program) = words.first().map(|path| file_name(path)).filter(|_| !self.is_started) else {
+        if self.is_started {
+            return;
+        }
+        let Some(program) = words.first().map(|path| file_name(path)) else {
             return;
         };
         let is_server = |pair: &[String]| {
@@ -178,7 +181,7 @@ impl<'r> Process<'r> {
             self.script(&file.text);
         } else if let ("cp" | "mv", [from, to], true) = (program, &paths[..], is_certain) {
             self.write(to, self.content(from));
-        } else if let Some(sed) = Sed::parse(words).filter(|_| is_certain) {
+        } else if is_certain && let Some(sed) = Sed::parse(words) {
             if sed.is_in_place {
                 self.write(sed.path, self.edited(&sed));
             }

@@ -81,7 +81,7 @@ pub fn content(installation: &Installation, path: &str) -> Content {
         return Content::InImage;
     };
     let sources = volume.map(sources).unwrap_or_default();
-    let mut hidden = sources.is_empty().then(|| format!("the volume {}", mount.name));
+    let mut hidden = if sources.is_empty() { Some(format!("the volume {}", mount.name)) } else { None };
     let mut files = BTreeMap::new();
     for (kind, object, chosen) in sources {
         let Some(data) = data_of(installation, kind, object) else {

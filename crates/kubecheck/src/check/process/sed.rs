@@ -20,7 +20,7 @@ impl<'w> Sed<'w> {
         let substitutions = commands.map(substitution).collect::<Option<_>>()?;
         let is_in_place = flags.iter().any(|flag| flag.contains('i'));
         let is_plain = flags.iter().all(|flag| flag.chars().all(|it| "-iEre".contains(it)));
-        is_plain.then_some(Self { substitutions, path: path.as_str(), is_in_place })
+        if is_plain { Some(Self { substitutions, path: path.as_str(), is_in_place }) } else { None }
     }
 
     pub fn apply(&self, text: &mut String) {
@@ -41,5 +41,5 @@ fn substitution(command: &str) -> Option<(&str, &str, usize)> {
     };
     let is_plain =
         !from.is_empty() && from.chars().all(|it| it.is_ascii_alphanumeric() || "_-@%".contains(it));
-    is_plain.then_some((from, to, if flags == "g" { usize::MAX } else { 1 }))
+    if is_plain { Some((from, to, if flags == "g" { usize::MAX } else { 1 })) } else { None }
 }

@@ -25,12 +25,13 @@ pub fn commands(script: &str) -> Option<Vec<Command>> {
             Token::OtherStream | Token::Operator(">&" | "<&") => drop(tokens.next()),
             Token::Operator(operator @ (">" | ">>" | "&>" | "&>>")) => {
                 let Token::Word(file) = tokens.next()? else { return None };
-                (command.output, command.appends) = (Some(file), operator.ends_with(">>"));
+                command.output = Some(file);
+                command.appends = operator.ends_with(">>");
             }
             Token::Operator("(" | ")" | "<") => {}
             Token::Operator(_) if command.words.is_empty() => {}
             Token::Operator(operator) => {
-                let joined_by = matches!(operator, "&&" | "||" | "|").then_some(operator);
+                let joined_by = if matches!(operator, "&&" | "||" | "|") { Some(operator) } else { None };
                 all.push(Command { joined_by, ..Command::default() });
             }
         }

@@ -40,8 +40,8 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
         };
         let of_leader =
             group.iter().find(|service| active_selector(service).is_some_and(|(_, value)| value == "true"));
-        let finding = match of_leader.filter(|_| may_label) {
-            Some(service) => checked
+        let finding = match of_leader {
+            Some(service) if may_label => checked
                 .error(
                     Code::NotReadyAddresses,
                     *service,
@@ -51,7 +51,7 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
                     "the server itself labels its pod as active, and nobody removes the label of a dead \
                      one; about half of the writes then fail, for as long as the node is away",
                 ),
-            None => checked
+            _ => checked
                 .warn(
                     Code::NotReadyAddresses,
                     group[0],
@@ -72,7 +72,10 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
 /// Whether the API port of each service leads to a listener.
 pub fn listeners(server: &Server, checked: &mut Checked) {
     // Without any listener, the configuration has a finding of its own.
-    let Some(any) = server.config.last("listener").filter(|_| server.is_config_complete()) else { return };
+    if !server.is_config_complete() {
+        return;
+    }
+    let Some(any) = server.config.last("listener") else { return };
     let is_open = |port: u16| {
         server
             .listeners_on(port)
@@ -84,7 +87,7 @@ pub fn listeners(server: &Server, checked: &mut Checked) {
         let api = ports.iter().find(|port| matches!(port.name.as_deref(), Some("http" | "https" | "api")))?;
         let port =
             api.target_port.as_ref().map_or(api.port.try_into().ok(), |port| server.port_number(port))?;
-        (!is_open(port)).then_some((service, port))
+        if is_open(port) { None } else { Some((service, port)) }
     });
     let Some((service, port)) = closed else { return };
     if server.pod_spec().containers.len() > 1 {

@@ -13,13 +13,15 @@ use vaultquake_configcheck::{Finding, Setting, check_texts_in};
 pub fn files(server: &Server, checked: &mut Checked) {
     let process = server.process;
     let is_read = process.unseen.is_empty() || server.has_read::<ConfigMap>("the configuration", checked);
-    for unseen in process.unseen.iter().filter(|_| is_read) {
-        if process.files.is_empty() {
-            checked.not_checked.push(format!("the server's configuration: {unseen}"))
-        } else {
-            checked.cannot_see(format!(
-                "a part of the configuration, which may add to or replace the rest: {unseen}"
-            ))
+    if is_read {
+        for unseen in process.unseen.iter() {
+            if process.files.is_empty() {
+                checked.not_checked.push(format!("the server's configuration: {unseen}"))
+            } else {
+                checked.cannot_see(format!(
+                    "a part of the configuration, which may add to or replace the rest: {unseen}"
+                ))
+            }
         }
     }
     for path in &process.missing {

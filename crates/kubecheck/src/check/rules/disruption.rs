@@ -46,7 +46,7 @@ pub fn budget(server: &Server, checked: &mut Checked) {
     };
     let budgets = server.near(&server.resources.budgets).filter_map(|budget| {
         let spec = budget.spec.as_ref()?;
-        server.is_selected_by(&spec.selector).then_some((budget, spec))
+        if server.is_selected_by(&spec.selector) { Some((budget, spec)) } else { None }
     });
     let budgets: Vec<_> = budgets.collect();
     let (budget, spec) = match budgets[..] {

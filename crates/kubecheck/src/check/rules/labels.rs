@@ -178,7 +178,10 @@ fn missing_right(server: &Server, checked: &mut Checked) -> Option<String> {
         return None;
     }
     let place = if resources.is_live { "" } else { " in the file" };
-    is_all_read.then(|| format!("no binding{place} lets the service account {account} {verb} its pods"))
+    if !is_all_read {
+        return None;
+    }
+    Some(format!("no binding{place} lets the service account {account} {verb} its pods"))
 }
 
 fn allows(rule: &PolicyRule, verb: &str, pod: &String) -> bool {

@@ -69,7 +69,10 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
 
 /// Raft tells its members apart by their ids, and reaches them at their cluster addresses.
 pub fn identity(server: &Server, checked: &mut Checked) {
-    let Some(raft) = server.config.raft().filter(|_| server.replicas() > 1) else { return };
+    if server.replicas() <= 1 {
+        return;
+    }
+    let Some(raft) = server.config.raft() else { return };
     let of = |process: &Process, config: &Config| {
         let value = |variable: &str, setting: Option<Setting>| {
             process
@@ -130,7 +133,11 @@ fn is_stray(server: &Server, address: &Address) -> Option<bool> {
         [namespace, ..] if *namespace == server.namespace() => {}
         // `helm template` writes `default` unless it is given another.
         [_, "svc", ..] => {
-            return (is_own && (server.resources.is_live || server.namespace() != "default")).then_some(true);
+            return if is_own && (server.resources.is_live || server.namespace() != "default") {
+                Some(true)
+            } else {
+                None
+            };
         }
         _ => return Some(false),
     }
@@ -212,10 +219,10 @@ pub fn cluster_listener(server: &Server, checked: &mut Checked) {
 /// Only the ports of network policies are judged, not their peers.
 pub fn cluster_port(server: &Server, checked: &mut Checked) {
     let address = server.process.variable("CLUSTER_ADDR").and_then(Address::parse);
-    let Some(port) = address
-        .and_then(|it| it.port)
-        .filter(|_| server.replicas() > 1 && server.election() == Election::Raft)
-    else {
+    if server.replicas() <= 1 || server.election() != Election::Raft {
+        return;
+    }
+    let Some(port) = address.and_then(|it| it.port) else {
         return;
     };
     if !server.has_read::<NetworkPolicy>("whether the servers may reach each other", checked) {
@@ -225,9 +232,13 @@ pub fn cluster_port(server: &Server, checked: &mut Checked) {
         let spec = policy.spec.as_ref()?;
         let types = items(&spec.policy_types);
         let selector = spec.pod_selector.clone().unwrap_or_default();
-        ((types.is_empty() || types.iter().any(|it| it == "Ingress"))
-            && selects(&selector, server.pod_labels()))
-        .then_some((policy, spec))
+        if (types.is_empty() || types.iter().any(|it| it == "Ingress"))
+            && selects(&selector, server.pod_labels())
+        {
+            Some((policy, spec))
+        } else {
+            None
+        }
     });
     let limiting: Vec<_> = limiting.collect();
     let covers = |allowed: &NetworkPolicyPort| {

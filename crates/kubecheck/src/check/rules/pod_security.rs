@@ -58,7 +58,9 @@ impl Standard {
         for (name, is_on) in
             [("hostNetwork", pod.host_network), ("hostPID", pod.host_pid), ("hostIPC", pod.host_ipc)]
         {
-            found.extend((is_on == Some(true)).then(|| name.to_owned()));
+            if is_on == Some(true) {
+                found.insert(name.to_owned());
+            }
         }
         for container in pod.containers.iter().chain(items(&pod.init_containers)) {
             found.extend(
@@ -113,8 +115,11 @@ pub fn level(server: &Server, checked: &mut Checked) {
         return;
     }
     let namespaces = &server.resources.namespaces;
-    let only =
-        namespaces.first().filter(|_| namespaces.len() == 1 && server.set.metadata.namespace.is_none());
+    let only = if namespaces.len() == 1 && server.set.metadata.namespace.is_none() {
+        namespaces.first()
+    } else {
+        None
+    };
     let Some(namespace) = named(namespaces, server.namespace()).or(only) else {
         let admits = |is_restricted| {
             Standard { is_restricted, minor: u32::MAX }.violations(server.pod_spec()).is_empty()

@@ -97,10 +97,9 @@ impl<'p> Test<'p> {
                 let (code, _, as_active) = state.parameters();
                 let name = as_active.unwrap_or(code);
                 query.retain(|it| it.split('=').next() != Some(name));
-                query.extend(
-                    should_pass
-                        .then(|| format!("{name}={}", if as_active.is_some() { "true" } else { "204" })),
-                );
+                if should_pass {
+                    query.push(format!("{name}={}", if as_active.is_some() { "true" } else { "204" }));
+                }
             }
         }
         health_path(&query.iter().map(String::as_str).collect::<Vec<_>>())
@@ -137,7 +136,7 @@ fn standby_states(server: &Server) -> Vec<State> {
 
 fn without_leader(server: &Server) -> Option<State> {
     let has_state = server.has_standbys() && server.parsed.release.is_since(Product::Vault, [1, 19, 0]);
-    has_state.then_some(State::WithoutLeader)
+    if has_state { Some(State::WithoutLeader) } else { None }
 }
 
 /// The path of a request that gets a status from 200 to 399 whenever the probe passes. `None` if it is not

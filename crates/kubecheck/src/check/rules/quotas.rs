@@ -55,7 +55,7 @@ impl Side {
                 in_map(&item.default_request, resource).or(limit).or(in_map(&item.min, resource))
             }
         };
-        let request = in_map(&own.requests, resource).filter(|_| self == Self::Requests);
+        let request = if self == Self::Requests { in_map(&own.requests, resource) } else { None };
         request.or(in_map(&own.limits, resource)).or_else(|| ranges(server, "Container").find_map(default))
     }
 
@@ -178,8 +178,10 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
                 Some(resource) => (Side::Limits, resource),
                 None => (Side::Requests, key.trim_start_matches("requests.").trim_start_matches("count/")),
             };
-            let Some(hard) = amount(hard).filter(|_| resource == "pods" || RESOURCES.contains(&resource))
-            else {
+            if resource != "pods" && !RESOURCES.contains(&resource) {
+                continue;
+            }
+            let Some(hard) = amount(hard) else {
                 continue;
             };
             let lacking = containers(server).find(|it| {

@@ -14,7 +14,8 @@ pub fn location(server: &Server, checked: &mut Checked) {
     let Some(storage) = server.config.last("storage").filter(|it| it.is("raft") || it.is("file")) else {
         return;
     };
-    let by_variable = server.process.variable("RAFT_PATH").filter(|_| storage.is("raft")).map(str::to_owned);
+    let by_variable =
+        if storage.is("raft") { server.process.variable("RAFT_PATH").map(str::to_owned) } else { None };
     let Some(path) = by_variable.or_else(|| storage.get("path")?.text()).filter(|path| !is_hidden(path))
     else {
         return checked.cannot_see("where the store lies, because its path cannot be seen");

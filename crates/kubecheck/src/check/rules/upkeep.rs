@@ -36,7 +36,11 @@ pub fn certificates(server: &Server, checked: &mut Checked) {
                 .is_some_and(|it| it.secret.is_some() || it.projected.is_some() || it.csi.is_some());
             let has_sub_path = place.mount.sub_path.is_some() || place.mount.sub_path_expr.is_some();
             let is_loaded = may_signal || listener.is_on("tls_auto_reload") == Some(true);
-            (is_renewed && (has_sub_path || !is_loaded)).then_some((path, has_sub_path, is_loaded))
+            if is_renewed && (has_sub_path || !is_loaded) {
+                Some((path, has_sub_path, is_loaded))
+            } else {
+                None
+            }
         },
     );
     let Some((path, has_sub_path, is_loaded)) = stale else { return };

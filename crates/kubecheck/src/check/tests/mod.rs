@@ -70,7 +70,7 @@ fn expect(cases: &[(&[Edit], &str)]) {
     let wrong = cases.iter().filter_map(|(edits, wanted)| {
         let checked = checked(edits);
         let found = problems(&checked) + &checked.not_checked.concat();
-        (found != *wanted).then(|| format!("{edits:?}\n  gives `{found}`, not `{wanted}`\n"))
+        if found != *wanted { Some(format!("{edits:?}\n  gives `{found}`, not `{wanted}`\n")) } else { None }
     });
     let wrong: String = wrong.collect();
     assert!(wrong.is_empty(), "{wrong}");
@@ -102,7 +102,8 @@ fn what_was_withheld_or_unreadable_makes_the_check_incomplete_and_is_not_missing
         "{found:?}"
     );
 
-    (resources.is_live, resources.unread) = (true, vec!["ConfigMap", "PodDisruptionBudget", "Service"]);
+    resources.is_live = true;
+    resources.unread = vec!["ConfigMap", "PodDisruptionBudget", "Service"];
     resources.config_maps.clear();
     let found = check(&Installation::find(&resources, None).unwrap());
     assert_eq!(problems(&found), "outage not-ready");
@@ -121,7 +122,8 @@ fn what_was_withheld_or_unreadable_makes_the_check_incomplete_and_is_not_missing
         "ResourceQuota",
         "Role",
     ];
-    (resources.is_live, resources.unread) = (true, further.into());
+    resources.is_live = true;
+    resources.unread = further.into();
     resources.roles.clear();
     let found = check(&Installation::find(&resources, None).unwrap());
     assert_eq!((problems(&found).as_str(), found.not_checked.len()), ("outage not-ready", 0));

@@ -85,7 +85,9 @@ impl RequestWork {
         let done = self.step(step).conclude(sent);
         let errors = body.iter().filter_map(|body| body["errors"].as_array()).flatten();
         let mut errors: String = errors.filter_map(Value::as_str).map(|error| format!(": {error}")).collect();
-        errors.extend((step > 0).then(|| format!(" (request {step} of `then`)")));
+        if step > 0 {
+            errors += &format!(" (request {step} of `then`)");
+        }
         match (done.error, done.status) {
             (None, _) => Ok(()),
             (Some(ErrorKind::Malformed), _) => Err("the response lacks the field of `returns`".into()),
@@ -108,7 +110,10 @@ impl RequestWork {
     ) -> (usize, Result<RawResponse, Failure>) {
         let began = Instant::now();
         let first = self.send(client, draw, None, deadline).await;
-        let Some(login) = first.as_ref().ok().filter(|_| !self.then.is_empty()) else { return (0, first) };
+        if self.then.is_empty() {
+            return (0, first);
+        }
+        let Some(login) = first.as_ref().ok() else { return (0, first) };
         let login: Value = serde_json::from_slice(&login.body).unwrap_or_default();
         let Some(token) = login["auth"]["client_token"].as_str() else { return (0, first) };
         for (step, next) in (1..).zip(&self.then) {

@@ -28,7 +28,7 @@ impl Template {
     pub fn of_target(spec: &RequestSpec) -> Self {
         let mut target = Self::default();
         target.push(&spec.path, percent_encode);
-        let list = (spec.method == Method::List).then(|| ("list", "true".to_owned()));
+        let list = if spec.method == Method::List { Some(("list", "true".to_owned())) } else { None };
         let fields = spec.body.as_object().into_iter().flatten().filter(|_| !spec.method.has_body());
         let fields = fields.flat_map(|(name, value)| {
             let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);

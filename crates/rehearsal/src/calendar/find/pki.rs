@@ -182,7 +182,7 @@ impl<'e> Engine<'e> {
             }
             // The entry is written a moment after the certificate.
             let ttl = SignedDuration::from_mins(logged.requested_ttl_s?.saturating_add(59) / 60).max(MINUTE);
-            (!logged.has_default_ttl || ttl > of_role).then_some(ttl)
+            if !logged.has_default_ttl || ttl > of_role { Some(ttl) } else { None }
         });
         let ttl = requested.unwrap_or(of_role).min(longest);
         let end = match timestamp(&used.role["not_after"]) {
@@ -193,7 +193,8 @@ impl<'e> Engine<'e> {
             }
         };
         let mut issuing = self.issuing(path.clone(), requested);
-        (issuing.needs_csr, issuing.policies) = (used.needs_csr, self.policies(used.client));
+        issuing.needs_csr = used.needs_csr;
+        issuing.policies = self.policies(used.client);
         if !used.role.is_null() {
             issuing.role = used.role.clone();
         }
@@ -242,7 +243,9 @@ impl<'e> Engine<'e> {
             Found::new(EndingKind::Issuer, &path, end, usage).used_by(clients).computed(CHECKED_BY_PEERS)
         };
         let expiry = found(certificate.end(&[]));
-        if let Some(root) = certificate.missing_root(pool).filter(|_| !expiry.ending.usage.is_routine()) {
+        if !expiry.ending.usage.is_routine()
+            && let Some(root) = certificate.missing_root(pool)
+        {
             search.uncovered(&path, &format!("Its chain leads to {root}, which the cluster does not have."));
         }
         let issuing = self.issuing(format!("{path}/sign-verbatim"), Some(MINUTE));

@@ -128,7 +128,7 @@ impl<'s> Search<'s> {
 
     pub fn finish(self, scope: &mut CalendarScope) -> (Vec<Found>, Vec<CalendarGap>) {
         let requests = self.history.requests;
-        scope.logged = (requests.count > 0).then_some([requests.first, requests.last]);
+        scope.logged = if requests.count > 0 { Some([requests.first, requests.last]) } else { None };
         scope.examined = self.examined.into_inner();
         let mut found: Vec<_> = self.found.into_inner().into_values().collect();
         found.sort_by_key(|found| found.ending.at);
@@ -148,7 +148,8 @@ impl<'s> Search<'s> {
         }
         let is_unused = matches!(ending.usage, EndingUsage::Unused | EndingUsage::Ambiguous);
         if ending.at < self.snapshot && is_unused {
-            (ending.usage, found.subject) = (EndingUsage::Past, None);
+            ending.usage = EndingUsage::Past;
+            found.subject = None;
         }
         match self.found.borrow_mut().entry(Likeness::new(ending)) {
             Entry::Vacant(place) => drop(place.insert(found)),
@@ -161,7 +162,8 @@ impl<'s> Search<'s> {
                 if found.ending.at < first.ending.at {
                     *first = found;
                 }
-                (first.ending.clients, first.ending.count) = (clients, count);
+                first.ending.clients = clients;
+                first.ending.count = count;
             }
         }
     }

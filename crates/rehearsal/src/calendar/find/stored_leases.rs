@@ -169,8 +169,8 @@ impl<'r> Reader<'r> {
                 let of_role =
                     role.map_or(nanoseconds(&entry["secret"]["max_ttl"]), |role| seconds(&role["max_ttl"]));
                 lease.max_ttl = Some(self.max_ttl(mount, of_role));
-                (lease.parent, lease.logged) =
-                    (owner, search.history.leases.get(&Fingerprint::new(id)).cloned());
+                lease.parent = owner;
+                lease.logged = search.history.leases.get(&Fingerprint::new(id)).cloned();
             }
         }
         if let Some((max_ttl, TtlLimit::System)) = lease.max_ttl
@@ -192,20 +192,21 @@ impl<'r> Reader<'r> {
             Some(setting) => seconds(setting),
             None => nanoseconds(&auth[name]),
         };
-        let explicit = current("explicit_max_ttl").filter(|_| mount.plugin == "token");
+        let explicit = if mount.plugin == "token" { current("explicit_max_ttl") } else { None };
         let explicit =
             explicit.or(nanoseconds(&auth["explicit_max_ttl"])).map(|ttl| (ttl, TtlLimit::Explicit));
         let needs_role =
             matches!(&*mount.plugin, "approle" | "cert" | "jwt" | "kubernetes" | "token" | "userpass");
         lease.has_lost_role = needs_role && !token.role.is_empty() && role.is_none();
         lease.is_periodic = current("period").is_some();
-        let usual = (!lease.is_periodic).then(|| self.max_ttl(mount, current("max_ttl")));
+        let usual = if lease.is_periodic { None } else { Some(self.max_ttl(mount, current("max_ttl"))) };
         lease.max_ttl = explicit.into_iter().chain(usual).min();
         if let Some(role) = role {
             lease.path.clone_from(&role.path);
         }
         lease.logged = token.logged_as.map(|key| self.search.history.tokens[&key].clone());
-        (lease.parent, lease.token) = (self.tokens.get(&token.parent_id).cloned(), Some(token));
+        lease.parent = self.tokens.get(&token.parent_id).cloned();
+        lease.token = Some(token);
     }
 
     fn max_ttl(&self, mount: &Mount, of_role: Option<SignedDuration>) -> (SignedDuration, TtlLimit) {

@@ -191,7 +191,8 @@ impl<'p> Preparer<'p> {
             params.distinguished_name.push(DnType::CommonName, name);
             params
         });
-        (authority.is_ca, client.is_ca) = (IsCa::Ca(BasicConstraints::Unconstrained), IsCa::ExplicitNoCa);
+        authority.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
+        client.is_ca = IsCa::ExplicitNoCa;
         client.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
         client.use_authority_key_identifier_extension = true;
         let expiring = if part == LoginPart::Authority { &mut authority } else { &mut client };

@@ -33,12 +33,13 @@ pub fn stops(dates: impl Iterator<Item = (usize, Timestamp)>, snapshot: Timestam
     let mut stops = Vec::<Stop>::new();
     let mut latest = Timestamp::MIN;
     for (from, to, visit) in windows {
-        match stops.last_mut().filter(|_| from <= latest) {
-            Some(stop) => {
-                (stop.time, latest) = (from, latest.min(to));
+        match stops.last_mut() {
+            Some(stop) if from <= latest => {
+                stop.time = from;
+                latest = latest.min(to);
                 stop.visits.push(visit);
             }
-            None => {
+            _ => {
                 latest = to;
                 stops.push(Stop { time: from, visits: vec![visit] });
             }

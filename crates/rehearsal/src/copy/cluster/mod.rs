@@ -406,7 +406,8 @@ impl CopiedCluster {
         {
             *why = logged;
         }
-        (facts.logs, facts.attempts) = (logs, attempts);
+        facts.logs = logs;
+        facts.attempts = attempts;
     }
 }
 

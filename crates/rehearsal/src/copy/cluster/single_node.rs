@@ -47,7 +47,8 @@ impl SingleNode {
         place: &RunFolder,
     ) -> Result<Self> {
         let mut scenario = scenario.clone();
-        (scenario.blueprint.nodes, scenario.server.performance_multiplier) = (1, Some(1));
+        scenario.blueprint.nodes = 1;
+        scenario.server.performance_multiplier = Some(1);
         let (cluster, _ports) = prepare_nodes(copied, program, None, &scenario, place)?;
         let store = cluster.store(&first_node(&cluster)?.id).ok_or("a node has no store")?;
         Ok(Self { cluster, store, _ports })
@@ -80,7 +81,9 @@ pub(crate) fn prepare_nodes(
     let private = absolute(place.private())?;
     let logs = absolute(place.logs())?;
     let mut deployment = scenario.deployment.clone();
-    if let Some(config) = deployment.config.as_mut().filter(|_| deployment.hosts.are_used()) {
+    if deployment.hosts.are_used()
+        && let Some(config) = &mut deployment.config
+    {
         // The nodes on hosts test that option.
         config.disable_mlock();
     }

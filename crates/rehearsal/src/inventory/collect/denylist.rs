@@ -81,7 +81,7 @@ pub(super) fn skip_reason(template: &str, mounts: &[Resource]) -> Option<&'stati
             let named = rest.split('/').rfind(|part| !part.starts_with('{')).unwrap_or_default();
             let is_configuration = rest.split('/').next() == Some("config") && !rest.contains("rotate");
             let is_harmless = is_configuration || matches!(named, "role" | "roles");
-            (!is_harmless).then_some("nobody knows what this question does in a plugin")
+            if is_harmless { None } else { Some("nobody knows what this question does in a plugin") }
         }
     }
 }

@@ -43,7 +43,11 @@ impl Catalogue {
 
     /// `None` if the catalogue could not be read.
     pub fn has(&self, of_type: &str, name: &str) -> Option<bool> {
-        (!self.names.is_empty()).then(|| self.names.contains(&(of_type.to_owned(), name.to_owned())))
+        if self.names.is_empty() {
+            None
+        } else {
+            Some(self.names.contains(&(of_type.to_owned(), name.to_owned())))
+        }
     }
 }
 

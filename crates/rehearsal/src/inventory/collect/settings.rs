@@ -107,7 +107,7 @@ fn thing(reader: &NamespaceReader<'_>, mounts: &[Resource], path: &str, data: &V
     let settings: BTreeMap<String, Value> = settings.collect();
     let of_connection = |name: &str| {
         let text = settings.get(name).and_then(Value::as_str).filter(|text| !text.is_empty());
-        text.filter(|_| kind == ResourceKind::Connection).map(str::to_owned)
+        if kind == ResourceKind::Connection { text.map(str::to_owned) } else { None }
     };
     let plugin = of_connection("plugin_name").unwrap_or_default();
     let plugin_version = of_connection("plugin_version");

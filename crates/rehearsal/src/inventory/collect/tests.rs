@@ -154,7 +154,8 @@ async fn in_a_large_response_only_a_setting_that_is_gone_is_reported() {
         Some(taken(&server.await, &options).await)
     };
     let mut facts = vaultquake_model::testing::copy_facts();
-    (facts.before, facts.control) = (with(json!({ "max_ttl": 60 }), 60).await, None);
+    facts.before = with(json!({ "max_ttl": 60 }), 60).await;
+    facts.control = None;
     facts.after = with(json!({ "added": true, "max_ttl": 60 }), 0).await;
     let findings = crate::verdict::judge(&facts, false).findings;
     let gone: Vec<_> = findings.iter().map(|it| &it.what).filter(|what| what.contains("is gone")).collect();

@@ -171,7 +171,11 @@ impl Evidence<'_> {
             return Some(Impact::new(Undecided, reason));
         };
         let reason = "These name no role when they log in, and may get this one in place of theirs";
-        (!users.is_empty()).then(|| Impact::new(Undecided, reason).concerning(users).fallback())
+        if users.is_empty() {
+            None
+        } else {
+            Some(Impact::new(Undecided, reason).concerning(users).fallback())
+        }
     }
 
     /// Rules with a wildcard may cover it. Whoever may write it could have made it before.

@@ -50,7 +50,9 @@ impl<'c> Causes<'c> {
             for policy in before.symmetric_difference(&after) {
                 let is_templated =
                     sides.iter().flat_map(|side| side.rules_of(policy)).any(Rule::is_templated);
-                if let Some(at) = causes.giver(client, policy).filter(|_| is_templated && !is_default(policy))
+                if let Some(at) = causes.giver(client, policy)
+                    && is_templated
+                    && !is_default(policy)
                 {
                     let reason = Phrase::new("The templates of the policy % could not be tried", &[policy]);
                     let denies = rules.new.rules_of(policy).iter().any(|rule| rule.grants("deny"));
@@ -120,7 +122,7 @@ impl<'c> Causes<'c> {
             return entity();
         }
         if is_login {
-            let taker = after.role().filter(|_| after.role() != before.role()).zip(mount);
+            let taker = if after.role() != before.role() { after.role().zip(mount) } else { None };
             let taker = taker
                 .and_then(|(name, mount)| self.find(|object| object.path == format!("{mount}certs/{name}")));
             return taker

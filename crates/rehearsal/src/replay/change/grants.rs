@@ -76,7 +76,7 @@ impl Evidence<'_> {
         let gained: Vec<_> = differences.iter().filter(|found| found.effect == Effect::Gained).collect();
         // A role that admits more logins hands out all its policies, even those for what is new.
         let is_wider = edits[at].impacts.iter().any(|impact| impact.kind == Gained);
-        let wide_role = self.rules.new.roles.get(&edits[at].path).filter(|_| is_wider);
+        let wide_role = if is_wider { self.rules.new.roles.get(&edits[at].path) } else { None };
         let is_of_role = |name: &str| {
             wide_role.is_some_and(|role| {
                 name.strip_prefix(&role.mount.namespace).is_some_and(|name| role.policies().contains(name))

@@ -228,7 +228,7 @@ impl Evidence<'_> {
         };
         let is_deterministic = key.stored[0]["convergent_encryption"] == true
             || self.log.is_none() && key.returned[0]["type"] == "hmac";
-        let signers = users(&["/sign/"]).filter(|_| users(&["/verify/"]).is_none());
+        let signers = if users(&["/verify/"]).is_none() { users(&["/sign/"]) } else { None };
         match (users(&["/hmac/", "/cmac/"]), users(&["/export/"]).or(signers)) {
             (Some(users), _) => Impact::new(Undecided, OTHER_OUTPUT).concerning(users),
             _ if is_deterministic => Impact::new(Undecided, OTHER_OUTPUT),
@@ -241,12 +241,19 @@ impl Evidence<'_> {
         let [Some(old), Some(new)] = setting.values.each_ref().map(Networks::parse) else {
             return vec![Impact::new(Undecided, "One of its items is no network")];
         };
-        let narrowed = (!new.includes(&old)).then(|| match self.log {
-            Some(log) => log.narrower_networks(role, &new, !setting.name.starts_with("secret_id")),
-            None => Impact::new(Undecided, "Only --audit-log shows where its clients are"),
-        });
-        let widened =
-            (!old.includes(&new)).then(|| Impact::new(Gained, "More addresses are admitted than before"));
+        let narrowed = if new.includes(&old) {
+            None
+        } else {
+            Some(match self.log {
+                Some(log) => log.narrower_networks(role, &new, !setting.name.starts_with("secret_id")),
+                None => Impact::new(Undecided, "Only --audit-log shows where its clients are"),
+            })
+        };
+        let widened = if old.includes(&new) {
+            None
+        } else {
+            Some(Impact::new(Gained, "More addresses are admitted than before"))
+        };
         narrowed.into_iter().chain(widened).collect()
     }
 
@@ -301,11 +308,9 @@ impl Evidence<'_> {
                         checksum(&json!(limits[side]).to_string())
                     )),
                 });
-            edit.settings.extend(object.exists[1].then(|| SettingChange {
-                name: format!("path \"{path}\""),
-                before,
-                after,
-            }));
+            if object.exists[1] {
+                edit.settings.push(SettingChange { name: format!("path \"{path}\""), before, after });
+            }
         }
         // What the parser leaves out, such as a control group or a date, is not tried.
         let unknown = |stored: &Value| {
@@ -319,7 +324,7 @@ impl Evidence<'_> {
                 "max_wrapping_ttl",
                 "list_scan",
             ];
-            words.iter().any(|word| text.contains(word)).then_some(text)
+            if words.iter().any(|word| text.contains(word)) { Some(text) } else { None }
         };
         let others = differing(&object.stored)
             .into_iter()
@@ -356,7 +361,8 @@ impl Evidence<'_> {
             let aliases = aliases.iter().filter(|alias| alias["name"].is_string());
             let metadata = aliases.clone().map(|alias| alias["custom_metadata"].clone());
             side["alias_metadata"] = metadata.filter(|fields| members(fields).next().is_some()).collect();
-            (side["aliases"], side["alias"]) = (aliases.map(login).collect(), json!(null));
+            side["aliases"] = aliases.map(login).collect();
+            side["alias"] = json!(null);
         }
         let mut titles = Vec::new();
         let settings = differing(&sides);
@@ -446,33 +452,36 @@ impl Evidence<'_> {
             () if old.is_empty() => Impact::new(Undecided, "It could not be read before"),
             () => Impact::new(Inferred, "Each of its fields keeps its value"),
         });
-        for setting in differing(&object.stored).iter().filter(|_| mount.is_versioned && !object.is_removed())
-        {
-            let [before, after] = &setting.values;
-            let impact = match setting.name.as_str() {
-                "current_version"
-                | "oldest_version"
-                | "last_updated_by"
-                | "created_by"
-                | "current_metadata_version" => continue,
-                "versions" if members(before).all(|(version, was)| after[version] == *was) => continue,
-                "versions" => match readers(true) {
-                    Some(readers) if !readers.is_empty() => {
-                        Impact::new(Lost, "A version is gone, and these read it by version")
-                            .concerning(readers)
+        if mount.is_versioned && !object.is_removed() {
+            for setting in differing(&object.stored).iter() {
+                let [before, after] = &setting.values;
+                let impact = match setting.name.as_str() {
+                    "current_version"
+                    | "oldest_version"
+                    | "last_updated_by"
+                    | "created_by"
+                    | "current_metadata_version" => continue,
+                    "versions" if members(before).all(|(version, was)| after[version] == *was) => continue,
+                    "versions" => match readers(true) {
+                        Some(readers) if !readers.is_empty() => {
+                            Impact::new(Lost, "A version is gone, and these read it by version")
+                                .concerning(readers)
+                        }
+                        Some(_) if !is_version_back(before, after) => {
+                            Impact::new(Unused, "A version is gone, and the log has no read by version")
+                        }
+                        _ => Impact::new(Undecided, "A version is gone or back"),
+                    },
+                    name => {
+                        if name != "custom_metadata" {
+                            edit.settings.push(setting.shown(&object.stored));
+                        }
+                        edit.impacts.extend(setting.impacts(false));
+                        continue;
                     }
-                    Some(_) if !is_version_back(before, after) => {
-                        Impact::new(Unused, "A version is gone, and the log has no read by version")
-                    }
-                    _ => Impact::new(Undecided, "A version is gone or back"),
-                },
-                name => {
-                    edit.settings.extend((name != "custom_metadata").then(|| setting.shown(&object.stored)));
-                    edit.impacts.extend(setting.impacts(false));
-                    continue;
-                }
-            };
-            edit.impacts.push(impact);
+                };
+                edit.impacts.push(impact);
+            }
         }
     }
 

@@ -180,7 +180,7 @@ impl LoggedUse {
         for (token, uses) in &tokens {
             let has_login = request(uses[0]).is_login;
             // Other entries cut the time of issue off after its second.
-            let issued = self.sightings.tokens[*token as usize].issued_us.filter(|_| !has_login);
+            let issued = if has_login { None } else { self.sightings.tokens[*token as usize].issued_us };
             let issued = issued.map_or(uses[0].at_us, |issued| (issued + SECOND_US).min(uses[0].at_us));
             let renews = |used: &Sighting| request(used).path.ends_with("token/renew-self");
             let is_renewed = uses.iter().any(|used| renews(used));
@@ -270,7 +270,7 @@ impl LoggedUse {
         };
         let concerned = |used| {
             let [old, new] = [0, 1].map(|side| applying(side, used));
-            new.filter(|_| [old, new].iter().flatten().any(|(name, _)| *name == path))
+            if [old, new].iter().flatten().any(|(name, _)| *name == path) { new } else { None }
         };
         let of_request: Vec<_> = self.requests.iter().map(concerned).collect();
         let mut windows = BTreeMap::<_, VecDeque<i64>>::new();
@@ -283,7 +283,9 @@ impl LoggedUse {
             window.drain(..window.partition_point(|at| *at <= begins));
             window.push_back(sighting.at_us);
             peak = peak.max(window.len());
-            refused.extend((Some(window.len() as f64) > quota["rate"].as_f64()).then_some(sighting));
+            if Some(window.len() as f64) > quota["rate"].as_f64() {
+                refused.push(sighting);
+            }
         }
         let peak = format!("The log has up to {peak} requests from one address in its interval");
         match () {

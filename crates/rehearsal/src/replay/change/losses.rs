@@ -116,8 +116,11 @@ impl Evidence<'_> {
             self.users(|used| used.role.as_ref() == Some(role) && used.path.ends_with("token/renew-self"))?;
         let reason =
             "Its auth method may refuse to renew tokens with the old policies, and these renew theirs";
-        (!users.is_empty() && !["approle", "jwt", "oidc", "kubernetes", "token"].contains(&plugin))
-            .then(|| Impact::new(Undecided, reason).concerning(users))
+        if !users.is_empty() && !["approle", "jwt", "oidc", "kubernetes", "token"].contains(&plugin) {
+            Some(Impact::new(Undecided, reason).concerning(users))
+        } else {
+            None
+        }
     }
 
     fn is_never(&self, fits: impl Fn(&Use) -> bool) -> bool {
@@ -138,8 +141,10 @@ impl Evidence<'_> {
 
     /// The doubt about a role whose edit relies on logged logins.
     fn unseen_logins(&self, object: &Object, unproven: &Unproven, edit: &Edit) -> Option<Impact> {
-        let (mount, _) =
-            self.rules.old.mount_of(&object.path).filter(|_| matches!(object.subject, Subject::Role))?;
+        if !matches!(object.subject, Subject::Role) {
+            return None;
+        }
+        let (mount, _) = self.rules.old.mount_of(&object.path)?;
         let login = format!("{}login", mount.path);
         let is_unused = edit.impacts.iter().any(|impact| impact.kind == Unused);
         let is_unseen = if mount.logs_roles() {
@@ -152,8 +157,12 @@ impl Evidence<'_> {
         } else {
             is_unused && !self.is_never(|used| used.path.starts_with(&login))
         };
-        is_unseen.then(|| {
-            Impact::new(Undecided, "Logins in the log may depend on it, and could not be replayed").fallback()
-        })
+        if !is_unseen {
+            return None;
+        }
+        Some(
+            Impact::new(Undecided, "Logins in the log may depend on it, and could not be replayed")
+                .fallback(),
+        )
     }
 }

@@ -104,7 +104,9 @@ fn flattened(object: &Value) -> BTreeMap<String, Value> {
 fn api_name(stored: &str) -> String {
     let mut name = String::new();
     for (before, letter) in std::iter::once('_').chain(stored.chars()).zip(stored.chars()) {
-        name.extend((before.is_lowercase() && letter.is_uppercase()).then_some('_'));
+        if before.is_lowercase() && letter.is_uppercase() {
+            name.push('_');
+        }
         name.push(letter.to_ascii_lowercase());
     }
     name.replace("ttl_duration", "ttl").replace("domains_list", "domains")
@@ -133,7 +135,8 @@ fn may_embed_secret(code: &str) -> bool {
 /// Whether a restriction with the one value lets through all that it does with the other.
 fn includes(name: &str, is_of_auth: bool, one: &Value, other: &Value) -> bool {
     let has_all = |one: &Value, other: &Value| {
-        let [patterns, items] = [one, other].map(strings);
+        let patterns = strings(one);
+        let items = strings(other);
         let has = |item: &String| {
             patterns.iter().any(|own| fits_glob(own, item) || name == "certificate" && own.contains(item))
         };

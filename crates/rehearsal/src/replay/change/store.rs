@@ -120,11 +120,13 @@ impl Change {
                 other_texts +=
                     &new.read(&format!("{}config", mount.path)).await.unwrap_or_default().to_string();
             }
-            for folder in ["oidc/role", "oidc/scope"].iter().filter(|_| mount.plugin == "identity") {
-                let templates = scratch
-                    .read_all(new, &format!("{}{folder}", mount.path), |data| text(&data["template"]))
-                    .await;
-                other_texts.extend(templates.into_iter().map(|(_, template)| template));
+            if mount.plugin == "identity" {
+                for folder in ["oidc/role", "oidc/scope"].iter() {
+                    let templates = scratch
+                        .read_all(new, &format!("{}{folder}", mount.path), |data| text(&data["template"]))
+                        .await;
+                    other_texts.extend(templates.into_iter().map(|(_, template)| template));
+                }
             }
         }
         let TouchedStore { entries, quotas } = touched;
@@ -159,7 +161,9 @@ fn protobuf(mut message: &[u8], wanted: u64) -> Vec<&[u8]> {
         match (tag & 7, message.split_at_checked(value as usize)) {
             (0, _) => {}
             (2, Some((field, rest))) => {
-                found.extend((tag >> 3 == wanted).then_some(field));
+                if tag >> 3 == wanted {
+                    found.push(field);
+                }
                 message = rest;
             }
             _ => break,
@@ -293,12 +297,15 @@ impl<'r> Reader<'r> {
         } else if key.starts_with("sys/expire/token/") {
             let leases = values.iter().flatten().map(|lease| String::from_utf8_lossy(lease));
             owners.extend(leases.map(|lease| format!("sys/expire/id/{lease}")));
-        } else if let Some(lease) = key.strip_prefix("sys/expire/id/").filter(|_| either.is_object()) {
+        } else if either.is_object()
+            && let Some(lease) = key.strip_prefix("sys/expire/id/")
+        {
             let folder = lease.rsplit_once('/').map_or(lease, |(folder, _)| folder);
             unknown = object(Subject::Lease, format!("{namespace}{folder}"));
             owners.push(last);
-        } else if let Some((mount, rest)) =
-            self.surveys[1].mount_of(&unknown.path).filter(|_| key.starts_with("sys/") && !entry.is_by_server)
+        } else if let Some((mount, rest)) = self.surveys[1].mount_of(&unknown.path)
+            && key.starts_with("sys/")
+            && !entry.is_by_server
         {
             unknown = object(Subject::Other(Some(mount.clone())), api_path(mount, rest));
         } else if let Some(([old, Some(mount)], rest)) = self.in_mount(key) {
@@ -307,9 +314,9 @@ impl<'r> Reader<'r> {
             }
             unknown.path = api_path(mount, rest);
             // Any entry of a new auth method may let somebody log in.
-            owners.extend(
-                old.is_none().then(|| mount.uuid.clone()).filter(|_| !mount.is_auth || rest == "salt"),
-            );
+            if (!mount.is_auth || rest == "salt") && old.is_none() {
+                owners.push(mount.uuid.clone());
+            }
             let (folder, name) = rest.split_once('/').unwrap_or((rest, ""));
             let renamed = FOLDERS.iter().find(|(stored, _)| *stored == folder).map_or(folder, |(_, api)| api);
             let paths = [folder, renamed].map(|folder| format!("{}{folder}/{name}", mount.path));

@@ -251,8 +251,10 @@ impl Engine<'_> {
                         continue;
                     }
                     self.objects.add_path(format!("{lists}{name}"));
-                    for part in OF_A_VERSION.iter().filter(|_| self.mount.is_versioned) {
-                        self.objects.add_path(self.path(&format!("{part}/{name}")));
+                    if self.mount.is_versioned {
+                        for part in OF_A_VERSION.iter() {
+                            self.objects.add_path(self.path(&format!("{part}/{name}")));
+                        }
                     }
                 }
             }

@@ -28,7 +28,9 @@ pub(super) async fn find(engine: &mut Engine<'_>) {
             engine.objects.add(issue.clone());
         }
         let key = keys.for_role(engine.server, &engine.mount.path, &role).await;
-        if let Some(key) = key.filter(|_| !common_name.contains("{{")) {
+        if let Some(key) = key
+            && !common_name.contains("{{")
+        {
             engine.objects.add_all(signing(&engine.mount.path, &name, &common_name, key));
         }
         if !only_signs {

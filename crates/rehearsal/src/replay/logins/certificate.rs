@@ -54,7 +54,10 @@ impl Authority {
 
     /// `None` for a role that trusts only one certificate.
     pub fn issue(&self, role: &Role, common_name: &str) -> Option<ClientCertificate> {
-        let issuer = self.stand_in(role).filter(|_| is_authority(&role.settings["certificate"]))?;
+        if !is_authority(&role.settings["certificate"]) {
+            return None;
+        }
+        let issuer = self.stand_in(role)?;
         let key = KeyPair::generate().ok()?;
         let mut params = params(&role.name, &role.settings);
         params.distinguished_name.push(DnType::CommonName, common_name);
@@ -115,7 +118,8 @@ fn params(role: &str, settings: &Value) -> CertificateParams {
     let allowed = |name: &str| first_filled(&settings[name]);
     let mut params = CertificateParams::default();
     // With these it has the identifiers of both keys, as real certificates do.
-    (params.is_ca, params.use_authority_key_identifier_extension) = (IsCa::ExplicitNoCa, true);
+    params.is_ca = IsCa::ExplicitNoCa;
+    params.use_authority_key_identifier_extension = true;
     params.extended_key_usages = vec![ExtendedKeyUsagePurpose::ClientAuth];
     params.distinguished_name = DistinguishedName::new();
     let common_name = allowed("allowed_common_names").or(allowed("allowed_names"));

@@ -270,7 +270,8 @@ fn audit_entries_that_timed_out_do_not_overrule_a_device_that_works() {
 fn hidden_paths_cover_the_clients() {
     let mut difference = lost_access();
     difference.after.error = "deploy may not read \"shop\"".into();
-    (difference.variant, difference.detail) = ("with `payroll`".into(), "loses the policy `payroll`".into());
+    difference.variant = "with `payroll`".into();
+    difference.detail = "loses the policy `payroll`".into();
     let accepted = [Acceptance { what: access(Effect::Gained, "*", "*"), reason: "payroll moves".into() }];
     let seen = client_facts(vec![Difference { effect: Effect::Gained, ..difference.clone() }, difference]);
     let text = serde_json::to_string(&judge_rehearsal(&copy_facts(), &seen, &accepted, true)).unwrap();

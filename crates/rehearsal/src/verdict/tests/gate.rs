@@ -17,11 +17,13 @@ fn edit(kinds: &[ImpactKind]) -> Edit {
 fn change(edit: Edit, differences: &[(Effect, u64)]) -> RehearsalFacts {
     let caused = |&(effect, times)| Difference { effect, times, cause: Some(0), ..lost_access() };
     let mut seen = client_facts(differences.iter().map(caused).collect());
-    (seen.rehearsed, seen.gate) = (Rehearsed::Change, BREAKS);
+    seen.rehearsed = Rehearsed::Change;
+    seen.gate = BREAKS;
     let clients = seen.clients.as_mut().unwrap();
     clients.change = Some(ChangeFacts { entries: 1, edits: vec![edit], logged_days: 30 });
     let log = clients.log.as_mut().unwrap();
-    (log.last, log.damaged_lines) = (Some(copy_facts().began_at.to_string()), 0);
+    log.last = Some(copy_facts().began_at.to_string());
+    log.damaged_lines = 0;
     seen
 }
 

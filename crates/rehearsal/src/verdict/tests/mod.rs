@@ -162,7 +162,8 @@ fn a_step_that_left_the_old_version_in_an_undecided_run_is_no_failure() {
     facts.after = None;
     facts.load = Some(vaultquake_model::CopyLoad { verdict: Verdict::Inconclusive, said: "overload".into() });
     let step = facts.steps.last_mut().unwrap();
-    (step.back_ms, step.to) = (None, step.from.clone());
+    step.back_ms = None;
+    step.to = step.from.clone();
     assert_eq!(judge(&facts, false).verdict, Verdict::Inconclusive);
 }
 

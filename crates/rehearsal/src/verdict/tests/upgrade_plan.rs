@@ -49,7 +49,8 @@ fn hidden_names_are_not_in_the_plan() {
 fn an_obstacle_counts_unless_it_is_accepted() {
     let mut seen = client_facts(Vec::new());
     let finding = CopyFinding { verdict: Fail, what: "It is dead.".into(), advice: String::new() };
-    (seen.plan, seen.obstacles) = (planned(false, |_| {}).plan, vec![("dead voter a".into(), finding)]);
+    seen.plan = planned(false, |_| {}).plan;
+    seen.obstacles = vec![("dead voter a".into(), finding)];
     assert_eq!(judge_rehearsal(&copy_facts(), &seen, &[], false).copy.verdict, Fail);
     for (name, verdict) in [("dead voter b", Fail), ("*", Fail), ("dead voter a", Pass)] {
         let entry = Acceptance { what: Accepted::Difference { name: name.into() }, reason: "is back".into() };

@@ -275,9 +275,9 @@ mod tests {
                     store.remove(path);
                     (200, json!({}))
                 }
-                _ => match store.get(path).filter(|_| path != hidden) {
-                    Some(data) => (200, json!({ "data": data })),
-                    None => missing,
+                _ => match store.get(path) {
+                    Some(data) if path != hidden => (200, json!({ "data": data })),
+                    _ => missing,
                 },
             })
         })

@@ -66,7 +66,7 @@ pub fn entrances(
             _ if nodes_have_tls => &["https", "http"],
             _ => &["http"],
         };
-        let own = bind.host.as_ref().filter(|_| is_reachable(bind));
+        let own = if is_reachable(bind) { bind.host.as_ref() } else { None };
         let host = backend.public_name.as_ref().or(own).unwrap_or(&nodes.front.name);
         addresses.extend(schemes.iter().map(|scheme| Address {
             scheme: Some(scheme.to_string()),

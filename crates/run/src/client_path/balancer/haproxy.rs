@@ -51,7 +51,7 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
     }
     let mut added = format!("global\n  no strict-limits\n  stats socket ipv4@{STATS} level admin\n");
     let is_fragment = sections.0.iter().all(|own| !is_in("frontend listen", own.kind()));
-    if let Some(backend) = needs.backends.first().filter(|_| is_fragment) {
+    if is_fragment && let Some(backend) = needs.backends.first() {
         added += &format!("frontend added\n  bind :8200\n  default_backend {}\n", backend.name);
         needs.binds.extend(Bind::at(":8200"));
         needs

@@ -91,7 +91,7 @@ pub(super) async fn start(
         nodes.site.client_network.get_or_init(|| network);
     }
     let service = Node { id: NodeId::new(&balancer.id), endpoint: way.endpoint };
-    let api = (!balancer.kind.is_nginx()).then(|| hosting.api());
+    let api = if balancer.kind.is_nginx() { None } else { Some(hosting.api()) };
     Ok((Running { process, api, _relays: relays, _name_servers: name_servers }, service))
 }
 
@@ -318,7 +318,9 @@ impl Trial<'_> {
             let outcome = behind_rule.unwrap_or(outcome);
             // The likelier ways get a second chance.
             let working = results.iter().position(|result| matches!(result, Ok(Ok(()))));
-            if let Some(index) = working.filter(|_| failing_since.is_some()) {
+            if failing_since.is_some()
+                && let Some(index) = working
+            {
                 return Ok(index);
             }
             if checks.may_change() || outcome.contains("timed out") || outcome.contains("status 504") {
@@ -397,7 +399,7 @@ fn first_error(log: &str, path: &str) -> Option<String> {
         // Syslog and the limit of open files are ours. A missing page says less than its status.
         let is_noise = ["logger", "syslog", "FD limit", "RLIMIT"].iter().any(|ours| words.contains(ours))
             || line.contains("request: ") && words.contains("No such file");
-        (!is_noise).then(|| words.replace(&format!("{path}:"), "line "))
+        if is_noise { None } else { Some(words.replace(&format!("{path}:"), "line ")) }
     })
 }
 

@@ -95,7 +95,11 @@ pub fn matching_name(pattern: &str) -> Option<String> {
     let name = pattern.split(':').next()?.trim_matches('*').to_lowercase();
     let before = if name.starts_with('.') { "vault" } else { "" };
     let after = if name.ends_with('.') { "example" } else { "" };
-    (is_host_name(&name) && name != "_" && !is_local(&name)).then(|| format!("{before}{name}{after}"))
+    if is_host_name(&name) && name != "_" && !is_local(&name) {
+        Some(format!("{before}{name}{after}"))
+    } else {
+        None
+    }
 }
 
 impl Server {
@@ -112,7 +116,11 @@ impl Server {
 impl Bind {
     pub fn at(text: &str) -> Option<Self> {
         let at = address(text)?;
-        Some(Self { port: at.port?, host: (!at.is_unspecified()).then_some(at.host), ..Self::default() })
+        Some(Self {
+            port: at.port?,
+            host: if at.is_unspecified() { None } else { Some(at.host) },
+            ..Self::default()
+        })
     }
 }
 

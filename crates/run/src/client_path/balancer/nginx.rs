@@ -53,8 +53,12 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
         let is_chosen = section.is_none_or(|name| name == route.target());
         // Such a target is meant to be an upstream, so it must not become a host.
         let is_bare = has_upstreams && !route.target().contains([':', '.']);
-        needs.peers.extend((!is_bare || !is_chosen).then(|| route.target().to_owned()));
-        needs.backends.extend(is_chosen.then(|| backend(route, is_bare)));
+        if !is_bare || !is_chosen {
+            needs.peers.push(route.target().to_owned());
+        }
+        if is_chosen {
+            needs.backends.push(backend(route, is_bare));
+        }
     }
     if !file.inside().iter().any(|directive| is_in("events http", directive.name())) {
         let has_format = file.all("log_format").any(|format| format.word(1) == "main");
@@ -140,8 +144,10 @@ fn backend(route: &NginxRoute, is_bare: bool) -> Backend {
     let verifies_clients = is_on("ssl_verify_client");
     let mut binds: Vec<_> =
         of_server("listen").filter_map(bind).map(|own| Bind { verifies_clients, ..own }).collect();
-    binds.extend(Bind::at(":80").filter(|_| binds.is_empty()));
-    let verified = route.setting("proxy_ssl_name").filter(|_| is_on("proxy_ssl_verify"));
+    if binds.is_empty() {
+        binds.extend(Bind::at(":80"));
+    }
+    let verified = if is_on("proxy_ssl_verify") { route.setting("proxy_ssl_name") } else { None };
     Backend {
         name: route.target().to_owned(),
         servers,

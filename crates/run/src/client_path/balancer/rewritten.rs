@@ -76,7 +76,7 @@ pub(super) async fn start(
     if at.nodes_need_certificate {
         service.endpoint = Endpoint::new(&service.endpoint.url, tls)?;
     }
-    let forwarded = at.nodes_need_forwarded_for.then_some(("x-forwarded-for", "127.0.0.1"));
+    let forwarded = if at.nodes_need_forwarded_for { Some(("x-forwarded-for", "127.0.0.1")) } else { None };
     service.endpoint = service.endpoint.carrying(DefaultHeaders::new(None, forwarded)?.into());
     let client = Client::new(&service.endpoint)?;
     let serves = || async {
@@ -92,7 +92,7 @@ pub(super) async fn start(
     Ok((
         Running {
             process,
-            api: (!is_nginx).then_some(api),
+            api: if is_nginx { None } else { Some(api) },
             _relays: Vec::new(),
             _name_servers: Default::default(),
         },

@@ -59,8 +59,9 @@ impl Links<'_> {
             Some(hosted) => {
                 owner = self.site.network.find(&at.host).ok_or("no host has the name of `vault.address`")?;
                 let is_front = Arc::ptr_eq(&owner, &hosted.front);
-                file.differences
-                    .extend(doubt_about_name(&at.host, &known_names(hosted)).filter(|_| is_front));
+                if is_front {
+                    file.differences.extend(doubt_about_name(&at.host, &known_names(hosted)));
+                }
                 let known = [known_names(hosted), vec![at.host.clone()]].concat();
                 for name in file.texts("tls_server_name") {
                     file.differences.extend(doubt_about_name(&name.to_lowercase(), &known));
@@ -83,7 +84,7 @@ impl Links<'_> {
         // Only nodes on hosts have the name in their certificates.
         let passes = has_tls == route_has_tls && setting.hosted.is_some();
         let names = [vec![at.host.clone()], file.texts("tls_server_name")].concat();
-        let acceptor = (has_tls && !passes).then(|| self.site.tls_acceptor(&names)).transpose()?;
+        let acceptor = if has_tls && !passes { Some(self.site.tls_acceptor(&names)?) } else { None };
         let connector = route.tls.as_ref().filter(|_| route_has_tls && !passes).map(connector).transpose()?;
         let ip = at.host.parse().unwrap_or(if is_local { LOOPBACK } else { owner.address });
         let to = route.address;

@@ -145,7 +145,9 @@ impl Start<'_> {
         let first = json!({ "data": { "api_key": client.id } });
         operator.post(&self.secret_path(), first).await?;
         let starter = self.starter(file, host, recorder.as_ref())?;
-        if let Some(refused) = secret_to_refuse(file, &targets).filter(|_| client.setup.policies.is_empty()) {
+        if client.setup.policies.is_empty()
+            && let Some(refused) = secret_to_refuse(file, &targets)
+        {
             self.allow(operator, targets.iter().filter(|target| target.path != refused.path)).await?;
             login.provide(file, has_mount).await?;
             if let Some(repetition) =
@@ -303,8 +305,11 @@ impl Start<'_> {
         let host = host.clone();
         let folder = self.folder()?;
         let kind = self.client.kind;
-        let address =
-            text(&file.hcl, &["vault", "address"]).is_none().then(|| self.route.endpoint.url.clone());
+        let address = if text(&file.hcl, &["vault", "address"]).is_none() {
+            Some(self.route.endpoint.url.clone())
+        } else {
+            None
+        };
         let recorder = recorder.map(|recorder| (recorder.url.clone(), recorder.ledger.clone()));
         let access = self.setting.access.clone();
         Ok(Box::new(move || {

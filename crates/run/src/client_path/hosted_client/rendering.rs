@@ -25,7 +25,11 @@ pub fn unrendered(file: &ClientFile, host: &Host) -> Option<(String, Option<Stri
     destinations.find_map(|path| {
         let Ok(bytes) = std::fs::read(host.files.outside(path)) else { return Some((path.clone(), None)) };
         let cause = format!("it wrote `{NO_VALUE}`, because the response has no such field");
-        String::from_utf8_lossy(&bytes).contains(NO_VALUE).then(|| (path.clone(), Some(cause)))
+        if String::from_utf8_lossy(&bytes).contains(NO_VALUE) {
+            Some((path.clone(), Some(cause)))
+        } else {
+            None
+        }
     })
 }
 
@@ -35,7 +39,7 @@ pub fn secret_to_refuse<'t>(file: &ClientFile, targets: &'t [Target]) -> Option<
     let issuing: Vec<_> =
         requests.filter(|own| own.iter().any(|request| request.pki_role().is_some())).flatten().collect();
     let is_apart = |target: &&Target| issuing.iter().all(|request| request.path != target.request.path);
-    targets.iter().rfind(is_apart).filter(|_| !issuing.is_empty())
+    if issuing.is_empty() { None } else { targets.iter().rfind(is_apart) }
 }
 
 /// Counts from its start.

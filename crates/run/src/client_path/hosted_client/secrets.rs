@@ -99,9 +99,11 @@ impl Target {
     /// Returns whether the path gives real credentials now. PostgreSQL stands in for whatever the engine
     /// manages.
     async fn create_role(&self, operator: &Client, setting: &Setting<'_>) -> Result<bool> {
-        let role = self.path[self.mount.len()..]
-            .strip_prefix("/creds/")
-            .filter(|_| matches!(&*self.engine, "dynamic" | "database"));
+        let role = if matches!(&*self.engine, "dynamic" | "database") {
+            self.path[self.mount.len()..].strip_prefix("/creds/")
+        } else {
+            None
+        };
         let Some((database, role)) = setting.database.zip(role) else { return Ok(false) };
         if operator.get("sys/mounts").await?.body["data"][format!("{}/", self.mount)].is_null() {
             operator.post(&format!("sys/mounts/{}", self.mount), json!({ "type": "database" })).await?;

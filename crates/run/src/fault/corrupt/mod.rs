@@ -123,7 +123,7 @@ impl Corrupt {
         let replicated = repair::replicate(context, injection, &follower).await;
         let is_intact = matches!(replicated, Ok(DamageEvent::Replicated { is_intact: true }));
         injection.record_probe(&follower, DamageProbe::Replication, replicated);
-        (!is_intact).then_some(follower)
+        if is_intact { None } else { Some(follower) }
     }
 
     async fn observe_and_repair(&self, context: &FaultContext, injection: &Injection) -> Result<String> {

@@ -130,7 +130,11 @@ impl Expire {
                 subject: subject.clone(),
                 credential: self.credential,
                 ttl_ms: self.ttl.as_ms(),
-                documented_ttl_ms: self.credential.is_documented().then(|| context.token_ttl.as_ms()),
+                documented_ttl_ms: if self.credential.is_documented() {
+                    Some(context.token_ttl.as_ms())
+                } else {
+                    None
+                },
                 end: self.end(),
             },
         );

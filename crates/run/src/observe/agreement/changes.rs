@@ -57,12 +57,16 @@ impl Configuration {
         let change = |(path, after): (&String, &NodeResponse)| {
             let before = self.replies.get(path);
             let nothing_to_say = after.status >= 400 && before.is_none_or(|before| before.status >= 400);
-            (before != Some(after) && !nothing_to_say).then(|| ConfigurationChange {
-                path: path.clone(),
-                before: before.map(|before| before.status),
-                after: after.status,
-                fields: before.map(|before| fields(&[before.clone(), after.clone()])).unwrap_or_default(),
-            })
+            if before != Some(after) && !nothing_to_say {
+                Some(ConfigurationChange {
+                    path: path.clone(),
+                    before: before.map(|before| before.status),
+                    after: after.status,
+                    fields: before.map(|before| fields(&[before.clone(), after.clone()])).unwrap_or_default(),
+                })
+            } else {
+                None
+            }
         };
         let changes = later.replies.iter().filter_map(change).collect();
         journal.write(Event::ConfigurationCompared { compared: later.replies.len() as u32, changes });

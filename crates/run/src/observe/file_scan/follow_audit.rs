@@ -165,10 +165,18 @@ impl AuditFollower {
             let file = &counted.file;
             let reason = match error {
                 Some(error) => Some(format!("{file}: {error}")),
-                None => files.is_empty().then(|| format!("{file}: there is no {file}")),
+                None => {
+                    if files.is_empty() {
+                        Some(format!("{file}: there is no {file}"))
+                    } else {
+                        None
+                    }
+                }
             };
             read.unread.extend(reason.map(|reason| Unread { node, reason, absent: error.is_none() }));
-            read.files.extend((!files.is_empty()).then(|| counted.clone()));
+            if !files.is_empty() {
+                read.files.push(counted.clone());
+            }
         }
         read
     }

@@ -55,7 +55,8 @@ impl AuditMatchKey {
     /// The same for a mount of KV version 1. The loads of such a run send no other requests without a
     /// response's body to it.
     pub fn of_entry_of_values(mount: &str, path: &str, operation: &str) -> Option<Self> {
-        let key = key_of_value_path(mount, path).filter(|_| matches!(operation, "create" | "update"));
+        let key =
+            if matches!(operation, "create" | "update") { key_of_value_path(mount, path) } else { None };
         key.map_or_else(|| Self::of_entry(mount, path, operation), |key| Some(Self::Write(key)))
     }
 

@@ -89,8 +89,11 @@ fn cgroup_limit(root: &Path, groups: &str) -> Option<u64> {
             _ => return None,
         };
         // A path that begins with `..` is outside our own cgroup namespace.
-        let groups = Path::new(path).ancestors().filter(|_| !path.starts_with(".."));
-        groups
+        if path.starts_with("..") {
+            return None;
+        }
+        Path::new(path)
+            .ancestors()
             .filter_map(|group| fs::read_to_string(root.join(group).join(file)).ok()?.trim().parse().ok())
             .min()
     };

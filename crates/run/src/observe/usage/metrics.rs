@@ -78,7 +78,9 @@ impl Metrics {
             (Gauge::Leases, self.leases, usage.role == Role::Active),
         ];
         for (gauge, value, counts) in gauges {
-            usage.used.extend(value.filter(|_| counts).map(|value| (gauge, value as u64)));
+            if counts {
+                usage.used.extend(value.map(|value| (gauge, value as u64)));
+            }
         }
         usage
             .limits

@@ -121,7 +121,7 @@ impl Sampler {
         usage.used.extend(local.used);
         usage.limits.extend(local.limits);
         usage.started_ms = earlier.started_ms(start, self.journal.now_ms());
-        (!usage.used.is_empty() || usage.no_metrics.is_some()).then_some(usage)
+        if !usage.used.is_empty() || usage.no_metrics.is_some() { Some(usage) } else { None }
     }
 
     /// The error is in our own words, because a response may hold anything.

@@ -99,7 +99,8 @@ impl<'a> Contents<'a> {
         let mut done = 0;
         let mut last = None;
         while let Some(response) = responses.try_next().await? {
-            (done, last) = (done + 1, Some(response));
+            done += 1;
+            last = Some(response);
             if reported_at.elapsed() >= PROGRESS_EVERY {
                 reported_at = Instant::now();
                 let left_s = began.elapsed().as_secs_f64() * f64::from(count - done) / f64::from(done);

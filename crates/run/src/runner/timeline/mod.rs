@@ -212,7 +212,9 @@ impl Timeline {
             if number > 1 && replaced.is_some() && next().is_none() {
                 return;
             }
-            if let Some(rest) = step.rest.filter(|_| number > 1) {
+            if number > 1
+                && let Some(rest) = step.rest
+            {
                 self.stop.wait(rest.0).await;
             }
             if self.stop.is_asked() {
@@ -265,7 +267,12 @@ impl Timeline {
         let index = self.faults.view.followed();
         let client = Client::new(&self.faults.cluster.nodes().get(index)?.endpoint).ok()?;
         let response = tokio::time::timeout(CONFIRMED_WITHIN, client.get("sys/leader")).await.ok()?.ok()?;
-        (response.body["is_self"] == true).then(|| view.saw(index, Role::Active))
+        if response.body["is_self"] == true {
+            view.saw(index, Role::Active);
+            Some(())
+        } else {
+            None
+        }
     }
 
     /// Injects the fault on `nodes` at once, waits and heals it. Returns whether nothing is left to heal.
@@ -286,7 +293,7 @@ impl Timeline {
             None => None,
         };
         self.request(id, step, nodes.clone());
-        let _starting_pods = (!step.fault.is_non_disruptive()).then(|| self.pods.during(id));
+        let _starting_pods = if step.fault.is_non_disruptive() { None } else { Some(self.pods.during(id)) };
         let leader_before = self.faults.leader_id();
         let requested = Instant::now();
         // The probe starts before the fault. After a clean stop the leader hands over long before the
@@ -312,9 +319,9 @@ impl Timeline {
         if let Some(heal_after) = step.heal_after {
             // Counted from the request, as the scenario says. A stop of the run heals at once.
             let failover = async {
-                match probe.as_ref().filter(|_| step.heal_on_failover) {
-                    Some(probe) => probe.first_write().await,
-                    None => std::future::pending().await,
+                match probe.as_ref() {
+                    Some(probe) if step.heal_on_failover => probe.first_write().await,
+                    _ => std::future::pending().await,
                 }
             };
             tokio::select! {
@@ -323,7 +330,9 @@ impl Timeline {
             }
             whole = self.heal(fault.as_ref(), id, &hit).await || self.heal_by_restart(step, id, &hit).await;
         }
-        if let Some(probe) = probe.filter(|_| !self.faults.needs_person()) {
+        if !self.faults.needs_person()
+            && let Some(probe) = probe
+        {
             self.stop.race(probe.acknowledged(PROBE_FOR)).await;
         }
         whole

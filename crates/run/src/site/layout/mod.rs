@@ -113,7 +113,9 @@ impl Layout {
         let peers: Vec<_> = self.given().flat_map(|(_, node)| node.config.peers()).collect();
         for name in &peers {
             let called = self.nodes.iter().position(|node| node.is_called(name));
-            if let Some(index) = called.filter(|_| !self.is_taken(name)) {
+            if let Some(index) = called
+                && !self.is_taken(name)
+            {
                 self.give(index, name);
             }
         }
@@ -185,19 +187,24 @@ impl Layout {
     fn note_exceptions(&mut self) {
         let patterns: Vec<_> = self.given().map(|(_, node)| (node, node.patterns())).collect();
         let mut found = Vec::new();
-        for (node, own) in patterns.iter().filter(|_| patterns.len() > 2) {
-            for (text, pattern) in own {
-                let count =
-                    |all: &[(String, String)]| all.iter().filter(|(_, other)| other == pattern).count();
-                let others: Vec<_> =
-                    patterns.iter().filter(|(other, _)| !std::ptr::eq(*other, *node)).collect();
-                let agree = |one: &[(String, String)]| {
-                    one.iter().map(|(_, pattern)| pattern).eq(others[0].1.iter().map(|(_, pattern)| pattern))
-                };
-                if others.iter().all(|(_, theirs)| agree(theirs) && count(theirs) < count(own)) {
-                    let done = format!("{text} was created, although the other nodes have nothing like it.");
-                    let untested = "whether it exists in production";
-                    found.push(FileDifference::decisive(done, untested).in_file(node.config.path()));
+        if patterns.len() > 2 {
+            for (node, own) in patterns.iter() {
+                for (text, pattern) in own {
+                    let count =
+                        |all: &[(String, String)]| all.iter().filter(|(_, other)| other == pattern).count();
+                    let others: Vec<_> =
+                        patterns.iter().filter(|(other, _)| !std::ptr::eq(*other, *node)).collect();
+                    let agree = |one: &[(String, String)]| {
+                        one.iter()
+                            .map(|(_, pattern)| pattern)
+                            .eq(others[0].1.iter().map(|(_, pattern)| pattern))
+                    };
+                    if others.iter().all(|(_, theirs)| agree(theirs) && count(theirs) < count(own)) {
+                        let done =
+                            format!("{text} was created, although the other nodes have nothing like it.");
+                        let untested = "whether it exists in production";
+                        found.push(FileDifference::decisive(done, untested).in_file(node.config.path()));
+                    }
                 }
             }
         }
@@ -208,7 +215,7 @@ impl Layout {
 impl NodeLayout {
     /// Whether its id or one of its names begins as this name does.
     fn is_called(&self, name: &str) -> bool {
-        let id = self.config.node_id().filter(|_| !self.is_copy);
+        let id = if self.is_copy { None } else { self.config.node_id() };
         self.names.iter().chain(&id).any(|own| first_label(own).eq_ignore_ascii_case(first_label(name)))
     }
 

@@ -111,7 +111,8 @@ pub fn provide_static_keys(node: &Consumer, config: &mut NodeConfig) -> Result<(
         let id = id.unwrap_or_default();
         let in_file = seal.text(option);
         let key = Sha256::of(&id);
-        let in_variable = config.environment.contains_key(&variable).then(|| format!("env://{variable}"));
+        let in_variable =
+            if config.environment.contains_key(&variable) { Some(format!("env://{variable}")) } else { None };
         let Some(source) = in_variable.or(in_file) else { continue };
         node.assumptions.compare(&format!("source of the static key `{id}`"), &source);
         if source.contains("://") || source.starts_with('/') {

@@ -103,7 +103,9 @@ pub fn visits<'f>(
         let folder = folder_of(&play.node.place.file);
         // A play on the controller installs nothing, but may change the inventory.
         let is_local = hosts.is_empty() && matches!(&*play.hosts.text(), "localhost" | "127.0.0.1");
-        hosts.extend(is_local.then(|| play.hosts.text()));
+        if is_local {
+            hosts.push(play.hosts.text());
+        }
         if hosts.is_empty() {
             continue;
         }
@@ -202,7 +204,8 @@ impl<'f> Walk<'_, 'f> {
 
     fn sections(&mut self, frame: &Frame) {
         let play = &self.play.node;
-        (self.may_have_ended, self.completed) = Default::default();
+        self.may_have_ended = Default::default();
+        self.completed = Default::default();
         self.handlers =
             play.get("handlers").map(|list| (list.clone(), frame.clone())).into_iter().collect::<Vec<_>>();
         self.tasks(play.list("pre_tasks"), frame);
@@ -363,8 +366,9 @@ impl<'f> Walk<'_, 'f> {
             return vec![frame];
         };
         let mut list = self.scope(&frame).expand(&self.files.value(list));
-        let items_of =
-            |list: &Value| list.try_iter().ok().filter(|_| list.kind() == ValueKind::Seq).map(Vec::from_iter);
+        let items_of = |list: &Value| {
+            if list.kind() == ValueKind::Seq { list.try_iter().ok().map(Vec::from_iter) } else { None }
+        };
         if list.kind() != ValueKind::Seq {
             frame.runs = frame.runs.min(Truth::Possible);
             list = Evaluated::of(&list).value;
@@ -408,7 +412,9 @@ impl<'f> Walk<'_, 'f> {
                     }
                     self.enter(source, &task, &frame, |walk, list, frame| walk.tasks(list.items(), frame));
                 }
-                self.visit.lost.extend(found.is_empty().then_some(task));
+                if found.is_empty() {
+                    self.visit.lost.push(task);
+                }
             }
             Module::Variables => self.visit.included = self.visit.included.clone().then(&self.load(&task)),
             Module::SetFact => {

@@ -134,7 +134,9 @@ impl<'f> Walk<'_, 'f> {
             if self.completed.contains(&run) {
                 return;
             }
-            self.completed.extend((frame.runs == Truth::Yes).then_some(run));
+            if frame.runs == Truth::Yes {
+                self.completed.insert(run);
+            }
         }
         for source in self.files.named(&folder, &part("handlers")) {
             self.enter(source, &task, &frame, |walk, list, frame| {
