@@ -62,8 +62,7 @@ pub(super) fn logged_damage(context: &FaultContext, node: &NodeId, start: u64) -
 
 /// Whether the node has replaced its data with a snapshot of the leader after `start`.
 pub(super) fn has_installed_snapshot(context: &FaultContext, node: &NodeId, start: u64) -> Result<bool> {
-    const WORDS: &str = "Installed remote snapshot";
-    Ok(first_logged(context, node, start, |line| line.contains(WORDS).then_some(WORDS))?.is_some())
+    Ok(first_logged(context, node, start, snapshot_in)?.is_some())
 }
 
 fn first_logged(
@@ -80,6 +79,13 @@ fn first_logged(
         }
     }
     Ok(None)
+}
+
+/// The node reports the index of the snapshot after the first of these messages, and before the second.
+fn snapshot_in(line: &str) -> Option<&'static str> {
+    ["installing snapshot to FSM", "Installed remote snapshot"]
+        .into_iter()
+        .find(|message| line.contains(message))
 }
 
 fn damage_in(line: &str) -> Option<&'static str> {
@@ -101,6 +107,15 @@ fn damage_in(line: &str) -> Option<&'static str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_snapshot_counts_before_the_node_has_caught_up() {
+        assert!(snapshot_in("[INFO]  storage.raft.fsm: installing snapshot to FSM").is_some());
+        assert_eq!(
+            snapshot_in("[INFO]  storage.raft: installing snapshot on: peer=n2 id=bolt-snapshot"),
+            None
+        );
+    }
 
     #[test]
     fn the_errors_of_any_restart_are_no_symptom() {

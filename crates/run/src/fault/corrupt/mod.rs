@@ -21,10 +21,10 @@ use secret::TestSecret;
 use std::sync::OnceLock;
 use std::time::Duration;
 use vaultquake_cluster::backend::Ability;
-use vaultquake_model::error::Result;
+use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{
-    Corruption, Damage, DamageEvent, DamageProbe, InvariantId, NodeId, Repair, Scenario, StoreFile, Symptom,
-    bail,
+    Corruption, Damage, DamageEvent, DamageProbe, InvariantId, NodeId, Repair, Scenario, SecretRead,
+    StoreFile, Symptom, bail,
 };
 
 /// Any restarted node is unhealthy for a while. That is a symptom only if it lasts.
@@ -88,9 +88,7 @@ impl Corrupt {
             && symptoms::has_installed_snapshot(context, node, log_start)?
             && symptoms::logged_damage(context, node, log_start)?.is_none()
         {
-            bail!(
-                "{node} fell so far behind that a snapshot replaced the damaged file; raise `trailing_logs`"
-            );
+            return Err(replaced_by_a_snapshot(node));
         }
         self.injected.get_or_init(|| injection);
         Ok(Applied { at_ms, evidence: format!("{evidence}; {}", started?) })
@@ -162,7 +160,19 @@ async fn observe(context: &FaultContext, injection: &Injection) -> Result<Damage
 async fn read(context: &FaultContext, injection: &Injection, node: &NodeId) -> Result<DamageEvent> {
     let log_start = symptoms::log_length(context, node);
     let (is_leader, outcome) = injection.secret.read(context, node).await?;
+    // The snapshot may have come at any time since the damage.
+    if outcome == SecretRead::Correct
+        && injection.corruption.file == StoreFile::Data
+        && symptoms::has_installed_snapshot(context, node, injection.log_start)?
+    {
+        return Err(replaced_by_a_snapshot(node));
+    }
     Ok(DamageEvent::Read { is_leader, outcome, logged: symptoms::logged_damage(context, node, log_start)? })
+}
+
+fn replaced_by_a_snapshot(node: &NodeId) -> Error {
+    format!("{node} fell so far behind that a snapshot replaced the damaged file; raise `trailing_logs`")
+        .into()
 }
 
 impl JointFault for Corrupt {
