@@ -51,8 +51,8 @@ fn main() {
     for &size in if sizes.is_empty() { &[10_000_000][..] } else { &sizes } {
         for kind in if kinds.is_empty() { &KINDS[..] } else { &kinds } {
             let temporary = tempfile::tempdir().unwrap();
-            let place = option("--keep").unwrap_or(temporary.path().to_owned());
-            let folder = RunFolder::make(place.join(format!("{kind}-{size}"))).unwrap();
+            let directory = option("--keep").unwrap_or(temporary.path().to_owned());
+            let folder = RunFolder::make(directory.join(format!("{kind}-{size}"))).unwrap();
             if !folder.run_json().exists() {
                 generate(&folder, &simulation(kind, size)).unwrap();
             }

@@ -55,11 +55,11 @@ fn rounds(cluster: &Up, rate: u32) {
             costs[turn] = row.per_100k();
         }
         println!("{costs:.1?}");
-        ratios.iter_mut().zip(&costs).for_each(|(own, cost)| own.push(cost / costs[programs.len()]));
+        ratios.iter_mut().zip(&costs).for_each(|(ratio, cost)| ratio.push(cost / costs[programs.len()]));
     }
     for (program, mut ratios) in programs.iter().zip(ratios) {
         ratios.sort_by(f64::total_cmp);
-        let [least, median, most] = [0, ROUNDS / 2, ROUNDS - 1].map(|place| ratios[place]);
+        let [least, median, most] = [0, ROUNDS / 2, ROUNDS - 1].map(|index| ratios[index]);
         println!("{program}: {median:.2} times h2load, from {least:.2} to {most:.2}");
     }
 }

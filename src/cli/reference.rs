@@ -36,9 +36,10 @@ fn item(term: &str, text: &str) -> String {
     if text.is_empty() { format!("- `{term}`\n") } else { format!("- `{term}`: {}\n", prose(text)) }
 }
 
-fn command(own: &clap::Command, path: &str) -> String {
-    let mut text = format!("\n## {path}\n\n{}.\n\n", prose(&own.get_about().unwrap_or_default().to_string()));
-    for arg in own.get_arguments().filter(|arg| !arg.is_hide_set()) {
+fn command(definition: &clap::Command, path: &str) -> String {
+    let mut text =
+        format!("\n## {path}\n\n{}.\n\n", prose(&definition.get_about().unwrap_or_default().to_string()));
+    for arg in definition.get_arguments().filter(|arg| !arg.is_hide_set()) {
         let value =
             arg.get_value_names().map_or(arg.get_id().as_str().to_uppercase(), |names| names[0].to_string());
         let term = match arg.get_long() {
@@ -57,7 +58,7 @@ fn command(own: &clap::Command, path: &str) -> String {
         }
         text += &item(&term, &about);
     }
-    let inner = own.get_subcommands().filter(|it| !it.is_hide_set());
+    let inner = definition.get_subcommands().filter(|it| !it.is_hide_set());
     text.trim_end().to_owned()
         + "\n"
         + &inner.map(|it| command(it, &format!("{path} {}", it.get_name()))).collect::<String>()

@@ -10,7 +10,7 @@ use vaultquake_driver::options::RunOptions;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::tools::Tools;
 use vaultquake_driver::twin_of_run::TwinOfRun;
-use vaultquake_explore::Law;
+use vaultquake_explore::Invariant;
 
 pub struct AllTools;
 
@@ -32,7 +32,7 @@ impl Tools for AllTools {
         vaultquake_conformance::all().into_iter().chain(config_service::cases()).map(|case| case.id).collect()
     }
 
-    fn law_names(&self) -> Vec<&'static str> {
-        Law::ALL.iter().map(|law| law.name()).collect()
+    fn invariant_names(&self) -> Vec<&'static str> {
+        Invariant::ALL.iter().map(|law| law.name()).collect()
     }
 }

@@ -20,19 +20,19 @@ pub fn run_all(group: &mut Group) {
 }
 
 fn planted_bugs() -> Result<(), Failed> {
-    let place = place("planted-bugs");
-    fs::write(place.join("sound.py"), SOUND)?;
-    fs::write(place.join("gives-up.py"), SOUND.replace("random.uniform(0.5, 1.5)", "600"))?;
-    fs::write(place.join("locked-out.py"), SOUND.replace("(400, 403)", "()"))?;
-    fs::write(place.join("exits.py"), SOUND.replace("(OSError, HTTPException)", "()"))?;
+    let directory = place("planted-bugs");
+    fs::write(directory.join("sound.py"), SOUND)?;
+    fs::write(directory.join("gives-up.py"), SOUND.replace("random.uniform(0.5, 1.5)", "600"))?;
+    fs::write(directory.join("locked-out.py"), SOUND.replace("(400, 403)", "()"))?;
+    fs::write(directory.join("exits.py"), SOUND.replace("(OSError, HTTPException)", "()"))?;
     let greedy = SOUND.replace("not session.renew()", "True").replace("session.ttl / 3", "1");
     let storm = r#"os.system('curl -s --cacert "$VAULT_CACERT" "$VAULT_ADDR/v1/kv/a?[1-100]"; sleep 1')"#;
-    fs::write(place.join("greedy.py"), greedy.replace("time.sleep(random.uniform(0.5, 1.5))", storm))?;
+    fs::write(directory.join("greedy.py"), greedy.replace("time.sleep(random.uniform(0.5, 1.5))", storm))?;
     let agent = r#"
 auto_auth { method "approle" { config = { role_id_file_path = "/etc/role-id", secret_id_file_path = "/etc/secret-id" } } }
 template { destination = "/run/db" contents = "{{ with secret \"pg/creds/shop\" }}{{ .Data.password }}{{ end }}" }
 "#;
-    fs::write(place.join("agent.hcl"), agent)?;
+    fs::write(directory.join("agent.hcl"), agent)?;
     let scenario = r#"
 nodes: 1
 lease_ttl: 12s
@@ -54,7 +54,7 @@ timeline:
 recovery: { within: 60s, hold: 1s }
 expect: [app-keeps-credentials]
 "#;
-    let run = finish(Running::scenario(&place, &format!("{HEAD}{scenario}")));
+    let run = finish(Running::scenario(&directory, &format!("{HEAD}{scenario}")));
     run.ended.expect_code(1);
     let result = result(&run.folder);
     assert!(result.faults.iter().all(|fault| fault.applied_ms.is_some()), "{:?}", result.faults);
@@ -105,15 +105,18 @@ recovery: { hold: 1s }
 expect: [server-sound]
 "#;
     let start = |name: &str, more: &[&str]| -> Result<Running, Failed> {
-        let place = place(name);
-        fs::write(place.join("scenario.yaml"), format!("{HEAD}{scenario}"))?;
-        fs::write(place.join("secrets.yaml"), format!("kv/data/shop: {{ key: {SECRET} }}"))?;
+        let directory = place(name);
+        fs::write(directory.join("scenario.yaml"), format!("{HEAD}{scenario}"))?;
+        fs::write(directory.join("secrets.yaml"), format!("kv/data/shop: {{ key: {SECRET} }}"))?;
         let app = format!(
             "{{server}} read kv/data/shop | grep {SECRET} && echo $VAULT_TOKEN $VAULT_SECRET_ID >ready && sleep 600"
         );
         let mut command = vaultquake();
-        command.current_dir(&place).args(["run", "scenario.yaml", "--out", "out", "--app", &app]).args(more);
-        Ok(Running::start(&place, &mut command))
+        command
+            .current_dir(&directory)
+            .args(["run", "scenario.yaml", "--out", "out", "--app", &app])
+            .args(more);
+        Ok(Running::start(&directory, &mut command))
     };
     let too_late = scenario.replace("revoke-self }", "revoke-self }, { path: auth/token/lookup-self }");
     let ended = Running::scenario(&place("revoked"), &format!("{HEAD}{too_late}")).end(RUN_WITHIN);

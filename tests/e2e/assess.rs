@@ -58,22 +58,22 @@ fn sheet(more: &str) -> String {
 }
 
 /// The folder of the assessment, and its result.
-fn assess(place: &Path, out: &str, arguments: &[&str], code: i32) -> Result<(PathBuf, Value), Failed> {
+fn assess(directory: &Path, out: &str, arguments: &[&str], code: i32) -> Result<(PathBuf, Value), Failed> {
     let mut command = vaultquake();
-    command.current_dir(place).arg("assess").args(arguments).args(["--out", out]);
-    let ended = Running::start(place, &mut command).end(3 * RUN_WITHIN);
+    command.current_dir(directory).arg("assess").args(arguments).args(["--out", out]);
+    let ended = Running::start(directory, &mut command).end(3 * RUN_WITHIN);
     ended.expect_code(code);
     assert!(!ended.all().contains(SECRET));
-    let folder = fs::read_dir(place.join(out))?.next().ok_or("no folder was written")??.path();
+    let folder = fs::read_dir(directory.join(out))?.next().ok_or("no folder was written")??.path();
     let result = serde_json::from_slice(&fs::read(folder.join("assessment.json"))?)?;
     Ok((folder, result))
 }
 
 fn ranks() -> Result<(), Failed> {
-    let place = new_repository("ranks")?;
-    write_deployment(&place.join("infra"))?;
-    let (folder, result) = assess(&place, "reports", &["infra"], 1)?;
-    apply_patch(&place, &folder, &result)?;
+    let directory = new_repository("ranks")?;
+    write_deployment(&directory.join("infra"))?;
+    let (folder, result) = assess(&directory, "reports", &["infra"], 1)?;
+    apply_patch(&directory, &folder, &result)?;
     let worst = &result["risks"][0];
     assert_eq!(
         (&worst["id"], &worst["events"][0]),
@@ -94,11 +94,11 @@ fn ranks() -> Result<(), Failed> {
 }
 
 fn sheet_alone() -> Result<(), Failed> {
-    let place = place("sheet");
+    let directory = place("sheet");
     let behind = |route: &str, out: &str, code: i32| {
         let facts = "  all-restart: 0\nnodes: 3\nstorage: raft\nseal: awskms\nconfig: defaults\naudit: none";
-        fs::write(place.join("vaultquake.yaml"), sheet(&format!("{facts}\nroute: {{ {route} }}\n")))?;
-        assess(&place, out, &["vaultquake.yaml"], code).map(|(_, result)| result)
+        fs::write(directory.join("vaultquake.yaml"), sheet(&format!("{facts}\nroute: {{ {route} }}\n")))?;
+        assess(&directory, out, &["vaultquake.yaml"], code).map(|(_, result)| result)
     };
     let check = "check: https, path: /v1/sys/health, statuses: [200, 429], interval: 2s, unhealthy_after: 2";
     let checked = behind(check, "checked", 0)?;
@@ -109,35 +109,35 @@ fn sheet_alone() -> Result<(), Failed> {
     Ok(())
 }
 
-fn git(place: &Path, arguments: &[&str]) -> Result<(), Failed> {
-    assert!(Command::new("git").current_dir(place).args(arguments).status()?.success(), "{arguments:?}");
+fn git(directory: &Path, arguments: &[&str]) -> Result<(), Failed> {
+    assert!(Command::new("git").current_dir(directory).args(arguments).status()?.success(), "{arguments:?}");
     Ok(())
 }
 
 /// The paths of a patch begin at the root of the repository, which would otherwise be that of this project.
 fn new_repository(name: &str) -> Result<PathBuf, Failed> {
-    let place = place(name);
-    git(&place, &["init", "--quiet"])?;
-    Ok(place)
+    let directory = place(name);
+    git(&directory, &["init", "--quiet"])?;
+    Ok(directory)
 }
 
-fn apply_patch(place: &Path, folder: &Path, result: &Value) -> Result<(), Failed> {
+fn apply_patch(directory: &Path, folder: &Path, result: &Value) -> Result<(), Failed> {
     assert_eq!(result["fixes"][0]["is_in_patch"], true, "{result:#}");
-    let agent = place.join("infra/shop/agent.hcl");
+    let agent = directory.join("infra/shop/agent.hcl");
     let before = fs::read_to_string(&agent)?;
-    git(place, &["apply", &folder.join("fixes.patch").to_string_lossy()])?;
+    git(directory, &["apply", &folder.join("fixes.patch").to_string_lossy()])?;
     assert_ne!(fs::read_to_string(agent)?, before);
     Ok(())
 }
 
 fn fixes() -> Result<(), Failed> {
-    let place = new_repository("fixes")?;
-    write_deployment(&place.join("infra"))?;
-    write_deployment(&place.join("before"))?;
-    let (folder, result) = assess(&place, "first", &["infra"], 1)?;
-    apply_patch(&place, &folder, &result)?;
+    let directory = new_repository("fixes")?;
+    write_deployment(&directory.join("infra"))?;
+    write_deployment(&directory.join("before"))?;
+    let (folder, result) = assess(&directory, "first", &["infra"], 1)?;
+    apply_patch(&directory, &folder, &result)?;
 
-    let (_, undone) = assess(&place, "undone", &["before", "--against", "infra"], 1)?;
+    let (_, undone) = assess(&directory, "undone", &["before", "--against", "infra"], 1)?;
     assert_eq!(undone["change"]["new_risks"][0], "client-shop", "{undone:#}");
-    assess(&place, "patched", &["infra"], 0).map(drop)
+    assess(&directory, "patched", &["infra"], 0).map(drop)
 }

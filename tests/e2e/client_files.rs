@@ -39,13 +39,13 @@ pub fn run_all(group: &mut Group) {
 
 fn renders() -> Result<(), Failed> {
     for (team, code) in [("web", 0), ("shop", 3)] {
-        let place = place(&format!("policy-of-{team}"));
-        fs::write(place.join("agent.hcl"), AGENT)?;
+        let directory = place(&format!("policy-of-{team}"));
+        fs::write(directory.join("agent.hcl"), AGENT)?;
         fs::write(
-            place.join("policy.hcl"),
+            directory.join("policy.hcl"),
             format!(r#"path "kv/data/{team}/*" {{ capabilities = ["read"] }}"#),
         )?;
-        let run = finish(Running::scenario(&place, SCENARIO));
+        let run = finish(Running::scenario(&directory, SCENARIO));
         run.ended.expect_code(code);
         let output = run.ended.all();
         assert_eq!(output.contains("does not render /run/web/db: permission denied"), code != 0, "{output}");

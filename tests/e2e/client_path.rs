@@ -38,12 +38,12 @@ fn clients_recover(result: &RunResult) -> &InvariantRow {
 }
 
 fn recover() -> Result<(), Failed> {
-    let place = place("recover");
+    let directory = place("recover");
     let config = "defaults\n mode http\n timeout check 9s\n timeout connect 5s\n timeout client 9s\n \
                   timeout server 9s\nfrontend in\n bind :443 ssl crt /etc/ssl/vault.pem\n default_backend \
                   vault\nbackend vault\n option httpchk GET /v1/sys/health\nserver-template vault 3 \
                   vault.invalid:8200 check ssl ca-file /etc/ssl/ca.pem inter 1s\n";
-    fs::write(place.join("haproxy.cfg"), config)?;
+    fs::write(directory.join("haproxy.cfg"), config)?;
     let scenario = r#"
 balancers:
   - { id: haproxy, program: haproxy, config: haproxy.cfg }
@@ -61,7 +61,7 @@ timeline: [{ at: 0s, kill: leader, heal_after: 4s }]
 recovery: { within: 60s, hold: 3s }
 expect: [no-lost-writes, client.lost-tokens]
 "#;
-    let run = finish(Running::scenario(&place, &format!("{HEAD}{scenario}")));
+    let run = finish(Running::scenario(&directory, &format!("{HEAD}{scenario}")));
     run.ended.expect_code(0);
     let result = result(&run.folder);
     let note = &clients_recover(&result).note;

@@ -110,7 +110,7 @@ impl Bench {
 
 /// Why a case failed, if it did.
 fn problem(case: &CaseResult) -> Option<String> {
-    let words = case.standing().words();
+    let label = case.standing().words();
     match (case.standing(), &case.outcome) {
         (
             CaseStatus::Conforms
@@ -120,10 +120,10 @@ fn problem(case: &CaseResult) -> Option<String> {
             _,
         ) => None,
         (_, CaseOutcome::Differs { documented, observed }) => {
-            Some(format!("{}: {words}: documented {documented}; observed {observed}", case.id))
+            Some(format!("{}: {label}: documented {documented}; observed {observed}", case.id))
         }
-        (_, CaseOutcome::Broken { why }) => Some(format!("{}: {words}: {why}", case.id)),
-        _ => Some(format!("{}: {words}", case.id)),
+        (_, CaseOutcome::Broken { why: reason }) => Some(format!("{}: {label}: {reason}", case.id)),
+        _ => Some(format!("{}: {label}", case.id)),
     }
 }
 

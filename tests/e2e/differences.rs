@@ -33,11 +33,12 @@ pub fn run_all(group: &mut Group) {
 }
 
 fn lines_that_did_not_run(rewrite: bool) -> Result<Vec<usize>, Failed> {
-    let place = place(&format!("rewrite-{rewrite}"));
-    let config = place.join("server.hcl");
+    let directory = place(&format!("rewrite-{rewrite}"));
+    let config = directory.join("server.hcl");
     fs::write(&config, SERVER)?;
     let server = format!("config: {config:?}, rewrite: {rewrite}");
-    let run = finish(Running::scenario(&place, &FAST_STEADY.replace("performance_multiplier: 1", &server)));
+    let run =
+        finish(Running::scenario(&directory, &FAST_STEADY.replace("performance_multiplier: 1", &server)));
     run.ended.expect_code(0);
     let page = fs::read_to_string(run.folder.root().join("report.html"))?;
     assert_eq!(page.contains("can change the result"), rewrite);

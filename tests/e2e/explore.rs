@@ -33,14 +33,14 @@ pub fn run_all(group: &mut Group) {
 }
 
 /// Returns the result folder and `exploration.json`.
-fn explore(place: &Path, arguments: &[&str], exit_code: i32) -> Result<(PathBuf, Value), Failed> {
+fn explore(directory: &Path, arguments: &[&str], exit_code: i32) -> Result<(PathBuf, Value), Failed> {
     let mut command = vaultquake();
     command
-        .current_dir(place)
+        .current_dir(directory)
         .args(["conform", "--explore", "--seed", "1", "--jobs", "5", "--out", "explored"])
         .args(arguments);
-    Running::start(place, &mut command).end(WITHIN).expect_code(exit_code);
-    let mut folders = fs::read_dir(place.join("explored"))?.flatten().map(|entry| entry.path());
+    Running::start(directory, &mut command).end(WITHIN).expect_code(exit_code);
+    let mut folders = fs::read_dir(directory.join("explored"))?.flatten().map(|entry| entry.path());
     let folder = folders.find(|folder| folder.join("report.html").exists()).ok_or("there is no report")?;
     let result = serde_json::from_slice(&fs::read(folder.join("exploration.json"))?)?;
     Ok((folder, result))
@@ -52,7 +52,7 @@ fn finding<'r>(result: &'r Value, server: usize, id: &str) -> Result<&'r Value, 
         .as_array()
         .into_iter()
         .flatten()
-        .find(|finding| finding["id"].as_str().is_some_and(|own| own.starts_with(id)));
+        .find(|finding| finding["id"].as_str().is_some_and(|finding_id| finding_id.starts_with(id)));
     Ok(found.ok_or_else(|| format!("no finding begins with {id:?}: {findings:#}"))?)
 }
 
@@ -72,8 +72,9 @@ fn expect_script(files: &Path, server: &str, exit_code: i32) -> Result<(), Faile
 /// OpenBao 2.7.0 has fixed the check-and-set of workflows. Listing a folder of them panics in both releases.
 fn a_fixed_bug_fails_only_the_older_release() -> Result<(), Failed> {
     const FIXED: &str = "takes-effect: POST sys/workflows/manage/{path}";
-    let place = place("explore-two");
-    let (folder, result) = explore(&place, &["system", "--for", "50s", "--server", OLD, "--server", NEW], 1)?;
+    let directory = place("explore-two");
+    let (folder, result) =
+        explore(&directory, &["system", "--for", "50s", "--server", OLD, "--server", NEW], 1)?;
     let fixed = finding(&result, 0, FIXED)?;
     assert!(fixed["known"].is_null() && fixed["on_other_server"] == false, "{fixed:#}");
     assert!(finding(&result, 1, FIXED).is_err());
@@ -89,22 +90,22 @@ fn a_fixed_bug_fails_only_the_older_release() -> Result<(), Failed> {
     expect_script(&files, NEW, 0)?;
     let mut run = vaultquake();
     run.current_dir(&files).args(["run", "scenario.yaml", "--server", OLD]);
-    let ended = Running::start(&place, &mut run).end(WITHIN);
+    let ended = Running::start(&directory, &mut run).end(WITHIN);
     ended.expect_code(1);
     assert!(ended.all().contains("the-finding-shows"), "{}", ended.all());
     Ok(())
 }
 
-fn accept_races(place: &Path, server: &str) -> std::io::Result<()> {
+fn accept_races(directory: &Path, server: &str) -> std::io::Result<()> {
     let entry = format!("{{ finding: 'serializable: *', server: {server}, reason: they show by chance }}");
-    fs::write(place.join("accept.yaml"), format!("accept: [{entry}]"))
+    fs::write(directory.join("accept.yaml"), format!("accept: [{entry}]"))
 }
 
 fn a_known_finding_passes() -> Result<(), Failed> {
-    let place = place("explore-known");
-    accept_races(&place, NEW)?;
+    let directory = place("explore-known");
+    accept_races(&directory, NEW)?;
     let (_, result) =
-        explore(&place, &["totp", "--for", "35s", "--server", NEW, "--accept", "accept.yaml"], 0)?;
+        explore(&directory, &["totp", "--for", "35s", "--server", NEW, "--accept", "accept.yaml"], 0)?;
     assert!(finding(&result, 0, "nodes-agree: a standby accepts POST totp/code")?["known"].is_string());
     Ok(())
 }
@@ -141,10 +142,10 @@ fn real_bugs_break_the_laws() -> Result<(), Failed> {
 
 fn vault_breaks_the_other_laws(vault: &Path) -> Result<(), Failed> {
     let server = format!("vault={}", vault.display());
-    let place = place("explore-vault");
-    accept_races(&place, "vault@2.0.1")?;
+    let directory = place("explore-vault");
+    accept_races(&directory, "vault@2.0.1")?;
     let (folder, result) = explore(
-        &place,
+        &directory,
         &["jwt", "mounts", "--for", "3m", "--server", &server, "--accept", "accept.yaml"],
         0,
     )?;

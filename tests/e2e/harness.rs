@@ -60,9 +60,9 @@ pub fn finish_group(failed: bool) {
 
 /// The folder of one test: its scenarios, its run folders, and the output of the program.
 pub fn place(name: &str) -> PathBuf {
-    let place = group_folder().join(name);
-    fs::create_dir_all(&place).unwrap();
-    place
+    let directory = group_folder().join(name);
+    fs::create_dir_all(&directory).unwrap();
+    directory
 }
 
 pub fn vaultquake() -> Command {
@@ -129,17 +129,17 @@ pub struct Ended {
 
 impl Running {
     /// The output goes to files, so that a full pipe cannot block the program.
-    pub fn start(place: &Path, command: &mut Command) -> Self {
-        let file = |name| File::create(place.join(name)).unwrap();
+    pub fn start(directory: &Path, command: &mut Command) -> Self {
+        let file = |name| File::create(directory.join(name)).unwrap();
         let child = command.stdout(file("stdout")).stderr(file("stderr")).spawn().unwrap();
-        Self { child, place: place.to_owned() }
+        Self { child, place: directory.to_owned() }
     }
 
-    /// Runs `vaultquake run` with this scenario text in `place`.
-    pub fn scenario(place: &Path, text: &str) -> Self {
-        let file = place.join("scenario.yaml");
+    /// Runs `vaultquake run` with this scenario text in `directory`.
+    pub fn scenario(directory: &Path, text: &str) -> Self {
+        let file = directory.join("scenario.yaml");
         fs::write(&file, text).unwrap();
-        Self::start(place, vaultquake().arg("run").arg(file).arg("--out").arg(place.join("out")))
+        Self::start(directory, vaultquake().arg("run").arg(file).arg("--out").arg(directory.join("out")))
     }
 
     pub fn pid(&self) -> u32 {
@@ -210,8 +210,8 @@ impl Ended {
 }
 
 /// The run folders that a program made for a test, oldest first.
-pub fn find_runs(place: &Path) -> Vec<RunFolder> {
-    find_run_folders(&place.join("out"))
+pub fn find_runs(directory: &Path) -> Vec<RunFolder> {
+    find_run_folders(&directory.join("out"))
 }
 
 /// All events in the journal so far, without an unfinished last line.
@@ -228,8 +228,8 @@ pub fn result(folder: &RunFolder) -> RunResult {
 
 /// Runs `vaultquake recheck` and returns its result.
 pub fn recheck(folder: &RunFolder) -> (Ended, RunResult) {
-    let place = place(&format!("recheck-{}", folder.root().file_name().unwrap().display()));
-    let ended = Running::start(&place, vaultquake().arg("recheck").arg(folder.root())).end(RUN_WITHIN);
+    let directory = place(&format!("recheck-{}", folder.root().file_name().unwrap().display()));
+    let ended = Running::start(&directory, vaultquake().arg("recheck").arg(folder.root())).end(RUN_WITHIN);
     let written = fs::read(folder.root().join("recheck.json")).unwrap_or_else(|_| panic!("{}", ended.all()));
     (ended, serde_json::from_slice(&written).expect("a result"))
 }

@@ -51,15 +51,15 @@ expect: [no-lost-writes]
 "#;
 
 fn check() -> Result<(), Failed> {
-    for (name, options, words) in [
+    for (name, options, expected) in [
         ("check-with-tls", "check-ssl ca-file /etc/haproxy/ca.pem", "PASS"),
         ("check-in-plain-text", "", "one: DOWN, Layer7 wrong status 400"),
     ] {
-        let place = place(name);
-        fs::write(place.join("server.hcl"), SERVER)?;
-        fs::write(place.join("haproxy.cfg"), format!("{HAPROXY} {options}\n"))?;
-        let run = finish(Running::scenario(&place, SCENARIO));
-        assert!(run.ended.all().contains(words), "{}", run.ended.all());
+        let directory = place(name);
+        fs::write(directory.join("server.hcl"), SERVER)?;
+        fs::write(directory.join("haproxy.cfg"), format!("{HAPROXY} {options}\n"))?;
+        let run = finish(Running::scenario(&directory, SCENARIO));
+        assert!(run.ended.all().contains(expected), "{}", run.ended.all());
     }
     Ok(())
 }

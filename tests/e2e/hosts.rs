@@ -50,10 +50,10 @@ pub fn has_namespaces() -> Result<(), Unmet> {
 }
 
 fn start(name: &str, server: &str, step: &str) -> Result<Running, Failed> {
-    let place = place(&format!("hosts-{name}"));
-    let config = place.join("server.hcl");
+    let directory = place(&format!("hosts-{name}"));
+    let config = directory.join("server.hcl");
     fs::write(&config, server)?;
-    let next = place.join("next.hcl");
+    let next = directory.join("next.hcl");
     fs::write(&next, server.replace("first", "second"))?;
     let host = if step == ROLLOUT { format!("{{ next_config: {next:?} }}") } else { "{}".to_owned() };
     let scenario = format!(
@@ -62,16 +62,16 @@ fn start(name: &str, server: &str, step: &str) -> Result<Running, Failed> {
          }}]\nwarm_up: 1s\nsteady: 3s\ntimeline: [{step}]\nrecovery: {{ within: 20s, hold: 2s }}\nexpect: \
          [no-lost-writes]\n"
     );
-    Ok(Running::scenario(&place, &scenario))
+    Ok(Running::scenario(&directory, &scenario))
 }
 
 fn confines() -> Result<(), Failed> {
-    let place = place("confines");
-    let network = Network::start(&place)?;
+    let directory = place("confines");
+    let network = Network::start(&directory)?;
     let host = network.add_host(&["a.example.test"])?;
     host.files.count_command("systemctl")?;
     let succeeds = |script: &str| {
-        host.command("/bin/sh".as_ref(), &place.join("log"))
+        host.command("/bin/sh".as_ref(), &directory.join("log"))
             .unwrap()
             .args(["-c", script])
             .status()
@@ -83,7 +83,9 @@ fn confines() -> Result<(), Failed> {
         host.files.outside("/etc/vaultquake-trace").exists() && !Path::new("/etc/vaultquake-trace").exists()
     );
     assert_eq!(host.files.counted_calls(), 2);
-    assert!(!succeeds("/bin/ls") && !succeeds("echo >> /etc/hosts") && !succeeds(&format!("cd {place:?}")));
+    assert!(
+        !succeeds("/bin/ls") && !succeeds("echo >> /etc/hosts") && !succeeds(&format!("cd {directory:?}"))
+    );
 
     let outside = std::net::TcpListener::bind("127.0.0.1:0")?;
     let inside = network.add_host(&["192.0.2.7"])?.listen("192.0.2.7:80".parse()?)?;

@@ -30,23 +30,23 @@ pub fn run_all(group: &mut Group) {
 
 /// The blueprint's tokens last an hour, which no busy machine can excuse.
 fn red_only_for_news() -> Result<(), Failed> {
-    let place = place("night");
+    let directory = place("night");
     fs::write(
-        place.join("short.yaml"),
+        directory.join("short.yaml"),
         format!(
             "{HEAD}objectives: [{{ id: token.ttl, target: = 2 h, source: a test }}]\nexpect: [token.ttl]\n"
         ),
     )?;
-    fs::write(place.join("vaultquake.yaml"), one_node())?;
+    fs::write(directory.join("vaultquake.yaml"), one_node())?;
     let suite = "kind: suite\nname: ours\nsummary: A test.\nwithin: 20m\nfail_on: news\ngroups: [{ name: all, scenarios: [short.yaml] }]\n";
-    fs::write(place.join("suite.yaml"), suite)?;
+    fs::write(directory.join("suite.yaml"), suite)?;
     for arguments in [
         "init",
         "add .",
         "-c user.name=test -c user.email=test@example.test -c commit.gpgsign=false commit -m first",
     ] {
         assert!(
-            Command::new("git").args(arguments.split(' ')).current_dir(&place).output()?.status.success()
+            Command::new("git").args(arguments.split(' ')).current_dir(&directory).output()?.status.success()
         );
     }
     let night = |date: &str, more: &[&str]| {
@@ -54,8 +54,9 @@ fn red_only_for_news() -> Result<(), Failed> {
         command
             .args(["run", "suite.yaml", "--like", "vaultquake.yaml", "--date", date, "--out", date])
             .args(more);
-        let ended = Running::start(&place, command.current_dir(&place)).end(2 * RUN_WITHIN);
-        let json = fs::read(place.join(date).join("slo.json")).unwrap_or_else(|_| panic!("{}", ended.all()));
+        let ended = Running::start(&directory, command.current_dir(&directory)).end(2 * RUN_WITHIN);
+        let json =
+            fs::read(directory.join(date).join("slo.json")).unwrap_or_else(|_| panic!("{}", ended.all()));
         (ended, serde_json::from_slice::<SloReport>(&json).unwrap())
     };
     let (ended, first) = night("2026-03-01", &["--against", "vaultquake.yaml"]);
@@ -63,13 +64,13 @@ fn red_only_for_news() -> Result<(), Failed> {
     assert!(first.findings[0].status == FindingStatus::New && first.findings[0].shown > 1, "{first:?}");
     assert!(first.benchmarks[0].baseline_ms.len() > 1, "{first:?}");
 
-    fs::create_dir(place.join("2026-03-02"))?;
-    fs::copy(place.join("2026-03-01/nights.json"), place.join("2026-03-02/nights.json"))?;
+    fs::create_dir(directory.join("2026-03-02"))?;
+    fs::copy(directory.join("2026-03-01/nights.json"), directory.join("2026-03-02/nights.json"))?;
     let (ended, second) = night("2026-03-02", &[]);
     ended.expect_code(0);
     assert_eq!((second.findings[0].status, second.findings[0].shown), (FindingStatus::Known, 1));
     assert_eq!((second.promises[0].status, second.promises[0].nights.len()), (PromiseStatus::Missed, 2));
-    let read = |name| fs::read_to_string(place.join(name));
+    let read = |name| fs::read_to_string(directory.join(name));
     assert!(read("2026-03-02/index.html")?.contains("Promises: 1 missed"));
     assert!(
         read("2026-03-02/summary.md")?.contains("A miss is no news")
@@ -80,8 +81,8 @@ fn red_only_for_news() -> Result<(), Failed> {
             && !read("2026-03-02/junit.xml")?.contains("<failure")
     );
 
-    fs::write(place.join("vaultquake.yaml"), one_node() + "# An edit.\n")?;
-    fs::rename(place.join("2026-03-02"), place.join("2026-03-03"))?;
+    fs::write(directory.join("vaultquake.yaml"), one_node() + "# An edit.\n")?;
+    fs::rename(directory.join("2026-03-02"), directory.join("2026-03-03"))?;
     let (_, third) = night("2026-03-03", &["--for", "90s"]);
     assert_eq!(third.changes, ["vaultquake.yaml:7"]);
     assert!(!third.benchmarks[0].baseline_ms.is_empty(), "{third:?}");
@@ -90,7 +91,7 @@ fn red_only_for_news() -> Result<(), Failed> {
 
 /// The audit device writes tokens in plaintext, and the scenario tests something else.
 fn stays_red() -> Result<(), Failed> {
-    let place = place("raw-audit");
+    let directory = place("raw-audit");
     let config = r#"storage "raft" {
           path = "/var/lib/openbao"
           performance_multiplier = 1
@@ -107,18 +108,21 @@ fn stays_red() -> Result<(), Failed> {
             log_raw = "true"
           }
         }"#;
-    fs::create_dir(place.join("infra"))?;
-    fs::write(place.join("infra/server.hcl"), config)?;
-    fs::write(place.join("infra/vaultquake.yaml"), format!("kind: deployment\nserver: {FROM}\nnodes: 1\n"))?;
-    fs::write(place.join("short.yaml"), format!("{HEAD}expect: [server-sound]\n"))?;
+    fs::create_dir(directory.join("infra"))?;
+    fs::write(directory.join("infra/server.hcl"), config)?;
+    fs::write(
+        directory.join("infra/vaultquake.yaml"),
+        format!("kind: deployment\nserver: {FROM}\nnodes: 1\n"),
+    )?;
+    fs::write(directory.join("short.yaml"), format!("{HEAD}expect: [server-sound]\n"))?;
     let suite = "kind: suite\nname: ours\nsummary: A test.\nwithin: 20m\nfail_on: news\n\
                  groups: [{ name: all, scenarios: [short.yaml] }]\n";
-    fs::write(place.join("suite.yaml"), suite)?;
+    fs::write(directory.join("suite.yaml"), suite)?;
     for date in ["2026-03-01", "2026-03-02"] {
         let mut command = vaultquake();
         command.args(["run", "suite.yaml", "--like", "infra", "--date", date, "--out", "out"]);
-        Running::start(&place, command.current_dir(&place)).end(2 * RUN_WITHIN).expect_code(1);
-        let report: SloReport = serde_json::from_slice(&fs::read(place.join("out/slo.json"))?)?;
+        Running::start(&directory, command.current_dir(&directory)).end(2 * RUN_WITHIN).expect_code(1);
+        let report: SloReport = serde_json::from_slice(&fs::read(directory.join("out/slo.json"))?)?;
         let finding = &report.findings[0];
         assert!(
             finding.key.kind == FindingKind::Violation && finding.key.check == "no-plaintext",
@@ -134,34 +138,36 @@ fn one_node() -> String {
 
 /// The rules of the built-in blueprint would stay silent.
 fn watches_rules_of_team() -> Result<(), Failed> {
-    let place = place("rules-of-team");
-    fs::create_dir(place.join("infra"))?;
-    fs::write(place.join("infra/vaultquake.yaml"), one_node())?;
+    let directory = place("rules-of-team");
+    fs::create_dir(directory.join("infra"))?;
+    fs::write(directory.join("infra/vaultquake.yaml"), one_node())?;
     let rules = "groups:\n- name: vault\n  rules:\n  - { alert: Inverted, expr: 'up{job=\"vault\"} >= 0', for: 5m }\n";
-    fs::write(place.join("infra/alerts.yml"), rules)?;
+    fs::write(directory.join("infra/alerts.yml"), rules)?;
     let mut command = vaultquake();
-    command.args(["run", "silent", "--like", "infra", "--out", "out"]).current_dir(&place);
-    let ended = Running::start(&place, &mut command).end(RUN_WITHIN);
-    let judged = result(&find_runs(&place).remove(0));
+    command.args(["run", "silent", "--like", "infra", "--out", "out"]).current_dir(&directory);
+    let ended = Running::start(&directory, &mut command).end(RUN_WITHIN);
+    let judged = result(&find_runs(&directory).remove(0));
     assert!(judged.reasons.concat().contains("Inverted fired"), "{}", ended.all());
     Ok(())
 }
 
 fn repeats_alone() -> Result<(), Failed> {
-    let place = place("parallel-night");
+    let directory = place("parallel-night");
     for (name, ttl) in [("first", "1 h"), ("fails", "2 h"), ("passes", "1 h")] {
         let rest = format!(
             "server: {{ performance_multiplier: 1 }}\nobjectives: [{{ id: token.ttl, target: = {ttl}, source: a test }}]\nexpect: [token.ttl]\n"
         );
-        fs::write(place.join(format!("{name}.yaml")), HEAD.replace("short", name) + &rest)?;
+        fs::write(directory.join(format!("{name}.yaml")), HEAD.replace("short", name) + &rest)?;
     }
     let suite = "kind: suite\nname: ours\nsummary: A test.\nwithin: 1s\nfail_on: news\n\
                  groups: [{ name: a, scenarios: [first.yaml] }, { name: b, scenarios: [fails.yaml, passes.yaml] }]\n";
-    fs::write(place.join("suite.yaml"), suite)?;
+    fs::write(directory.join("suite.yaml"), suite)?;
     let mut command = vaultquake();
-    command.args(["run", "suite.yaml", "--jobs", "2", "--for", "20m", "--out", "out"]).current_dir(&place);
-    Running::start(&place, &mut command).end(2 * RUN_WITHIN).expect_code(1);
-    let runs = find_past_runs(&place.join("out")).0;
+    command
+        .args(["run", "suite.yaml", "--jobs", "2", "--for", "20m", "--out", "out"])
+        .current_dir(&directory);
+    Running::start(&directory, &mut command).end(2 * RUN_WITHIN).expect_code(1);
+    let runs = find_past_runs(&directory.join("out")).0;
     let runs: Vec<_> = runs.iter().map(|run| (&*run.result.scenario, run.info.side_by_side)).collect();
     assert!(
         [("first", 1), ("fails", 2), ("passes", 2), ("fails", 1)].iter().all(|run| runs.contains(run)),
@@ -171,14 +177,14 @@ fn repeats_alone() -> Result<(), Failed> {
 }
 
 fn stops_on_errors() -> Result<(), Failed> {
-    let place = place("stops-on-errors");
+    let directory = place("stops-on-errors");
     let rest = "server: { performance_multiplier: 1 }\ntimeline: [{ at: 0s, kill: follower, heal_after: 60s }]\n\
                 abort_when: { read.errors: '> 5 %' }\nexpect: [single-leader]\n";
-    fs::write(place.join("short.yaml"), format!("{HEAD}{rest}"))?;
+    fs::write(directory.join("short.yaml"), format!("{HEAD}{rest}"))?;
     let mut command = vaultquake();
-    command.args(["run", "short.yaml", "--out", "out"]).current_dir(&place);
-    Running::start(&place, &mut command).end(RUN_WITHIN).expect_code(2);
-    let judged = result(&find_runs(&place).remove(0));
+    command.args(["run", "short.yaml", "--out", "out"]).current_dir(&directory);
+    Running::start(&directory, &mut command).end(RUN_WITHIN).expect_code(2);
+    let judged = result(&find_runs(&directory).remove(0));
     assert!(judged.reasons.concat().contains("reads failed, which is more than 5 %"), "{:?}", judged.reasons);
     assert!(judged.faults.iter().all(|fault| fault.healed_ms.is_some()), "{:?}", judged.faults);
     Ok(())

@@ -58,13 +58,13 @@ fn url(number: u8) -> String {
     format!("http://{}", address(number))
 }
 
-fn start_node(vault: &Path, place: &Path, number: u8) -> Result<Process, Failed> {
+fn start_node(vault: &Path, directory: &Path, number: u8) -> Result<Process, Failed> {
     let name = format!("n{number}");
-    let own = address(number);
+    let node_address = address(number);
     let first = url(1);
     let config = format!(
         r#"disable_mlock = true
-api_addr = "http://{own}"
+api_addr = "http://{node_address}"
 cluster_addr = "https://{}"
 storage "raft" {{
   path = "{name}"
@@ -74,21 +74,21 @@ storage "raft" {{
   retry_join {{ leader_api_addr = "{first}" }}
 }}
 listener "tcp" {{
-  address = "{own}"
+  address = "{node_address}"
   tls_disable = true
   telemetry {{ unauthenticated_metrics_access = true }}
   custom_response_headers {{ default = {{ "X-Door" = ["{SECRET}"] }} }}
 }}
 telemetry {{ disable_hostname = true }}
 "#,
-        own.replace(":28200", ":28201")
+        node_address.replace(":28200", ":28201")
     );
-    fs::create_dir(place.join(&name))?;
-    fs::write(place.join(format!("{name}.hcl")), config)?;
-    Process::start(Command::new(vault).args(["server", &format!("-config={name}.hcl")]), place, &name)
+    fs::create_dir(directory.join(&name))?;
+    fs::write(directory.join(format!("{name}.hcl")), config)?;
+    Process::start(Command::new(vault).args(["server", &format!("-config={name}.hcl")]), directory, &name)
 }
 
-fn start_prometheus(program: &Path, place: &Path) -> Result<Process, Failed> {
+fn start_prometheus(program: &Path, directory: &Path) -> Result<Process, Failed> {
     let job = json!({
         "job_name": "vault",
         "scrape_interval": "1s",
@@ -96,10 +96,10 @@ fn start_prometheus(program: &Path, place: &Path) -> Result<Process, Failed> {
         "params": { "format": ["prometheus"] },
         "static_configs": [{ "targets": Vec::from_iter((1..=4).map(address)) }],
     });
-    fs::write(place.join("prometheus.yml"), json!({ "scrape_configs": [job] }).to_string())?;
+    fs::write(directory.join("prometheus.yml"), json!({ "scrape_configs": [job] }).to_string())?;
     let flags =
         ["--config.file=prometheus.yml", "--storage.tsdb.path=metrics", "--web.listen-address", &address(9)];
-    Process::start(Command::new(program).args(flags), place, "prometheus")
+    Process::start(Command::new(program).args(flags), directory, "prometheus")
 }
 
 struct Team {
@@ -119,8 +119,9 @@ impl Team {
     }
 
     /// Forms a cluster of four voters, and writes a token that has only the printed policy.
-    fn set_up(place: PathBuf) -> Result<Self, Failed> {
-        let mut team = Self { place, runtime: tokio::runtime::Runtime::new()?, root_token: String::new() };
+    fn set_up(directory: PathBuf) -> Result<Self, Failed> {
+        let mut team =
+            Self { place: directory, runtime: tokio::runtime::Runtime::new()?, root_token: String::new() };
         let keys = team.post(1, "sys/init", json!({ "secret_shares": 3, "secret_threshold": 2 }));
         team.root_token = keys["root_token"].as_str().ok_or("no root token")?.to_owned();
         for (node, share) in (1..=4).flat_map(|node| [(node, 0), (node, 1)]) {
@@ -173,7 +174,8 @@ impl Team {
         );
         wait_for("the record is complete", WITHIN, || {
             let record = self.json(&line, 0)["collected"].take();
-            let knows_health = record["members"].as_array()?.iter().all(|own| own["is_alive"].is_boolean());
+            let knows_health =
+                record["members"].as_array()?.iter().all(|member| member["is_alive"].is_boolean());
             if is_ready(&record) && knows_health && record["unknown"].as_array()?.len() == 1 {
                 Some(record)
             } else {
@@ -184,13 +186,14 @@ impl Team {
 }
 
 fn assesses(vault: &Path, prometheus: &Path) -> Result<(), Failed> {
-    let place = place("team");
-    let _prometheus = start_prometheus(prometheus, &place)?;
-    let mut nodes = (1..=4).map(|number| start_node(vault, &place, number)).collect::<Result<Vec<_>, _>>()?;
-    fs::write(place.join("vaultquake.yaml"), SHEET)?;
-    fs::write(place.join("accept.yaml"), ACCEPTED)?;
-    std::os::unix::fs::symlink(vault, place.join("vault"))?;
-    let team = Team::set_up(place.clone())?;
+    let directory = place("team");
+    let _prometheus = start_prometheus(prometheus, &directory)?;
+    let mut nodes =
+        (1..=4).map(|number| start_node(vault, &directory, number)).collect::<Result<Vec<_>, _>>()?;
+    fs::write(directory.join("vaultquake.yaml"), SHEET)?;
+    fs::write(directory.join("accept.yaml"), ACCEPTED)?;
+    std::os::unix::fs::symlink(vault, directory.join("vault"))?;
+    let team = Team::set_up(directory.clone())?;
     drop(nodes.remove(0));
 
     let record = team.collect(|record| record["members"][0]["is_alive"] == false);
@@ -216,7 +219,7 @@ fn assesses(vault: &Path, prometheus: &Path) -> Result<(), Failed> {
     team.collect(|record| record["size"]["leases"].as_u64() > Some(2_000));
     bundle_agrees(&team, vault)?;
     drop(nodes);
-    only_read(&fs::read_to_string(place.join("audit.log"))?);
+    only_read(&fs::read_to_string(directory.join("audit.log"))?);
 
     let after = team.json(assess, 0);
     assert!(
@@ -248,11 +251,11 @@ fn bundle_agrees(team: &Team, vault: &Path) -> Result<(), Failed> {
 
 fn only_read(audit_log: &str) {
     let entries = audit_log.lines().filter_map(|line| serde_json::from_str::<Value>(line).ok());
-    let own: Vec<_> = entries
+    let requests: Vec<_> = entries
         .filter(|entry| entry["type"] == "request" && entry["auth"]["policies"] == json!(["reader"]))
         .collect();
-    assert!(own.len() > 10);
-    for entry in own {
+    assert!(requests.len() > 10);
+    for entry in requests {
         assert!(
             matches!(entry["request"]["operation"].as_str(), Some("read" | "list"))
                 && entry["error"].is_null(),

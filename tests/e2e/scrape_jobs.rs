@@ -53,11 +53,11 @@ pub fn run_all(group: &mut Group) {
 }
 
 fn scrapes() -> Result<(), Failed> {
-    let place = place("scrapes");
+    let directory = place("scrapes");
     for (name, text) in [("server.hcl", SERVER), ("prometheus.yml", JOBS), ("rules.yml", RULES)] {
-        std::fs::write(place.join(name), text)?;
+        std::fs::write(directory.join(name), text)?;
     }
-    let run = finish(Running::scenario(&place, SCENARIO));
+    let run = finish(Running::scenario(&directory, SCENARIO));
     run.ended.expect_code(0);
     assert_eq!(result(&run.folder).alerts[0].instance, "n2");
     let failures: Vec<_> = events(&run.folder)

@@ -43,22 +43,22 @@ pub fn run_all(group: &mut Group) {
     group.run_or_share(trials, &[rotation]);
 }
 
-fn run(supervisor: &str, steps: &str, code: i32, words: &str) -> Result<(), Failed> {
-    run_expecting("no-lost-writes", supervisor, steps, code, words)
+fn run(supervisor: &str, steps: &str, code: i32, arguments: &str) -> Result<(), Failed> {
+    run_expecting("no-lost-writes", supervisor, steps, code, arguments)
 }
 
-fn run_expecting(row: &str, supervisor: &str, steps: &str, code: i32, words: &str) -> Result<(), Failed> {
-    let place = place(&format!("supervisor-{row}-{code}"));
-    std::fs::write(place.join("server.hcl"), CONFIG)?;
+fn run_expecting(row: &str, supervisor: &str, steps: &str, code: i32, arguments: &str) -> Result<(), Failed> {
+    let directory = place(&format!("supervisor-{row}-{code}"));
+    std::fs::write(directory.join("server.hcl"), CONFIG)?;
     let scenario = format!(
         "name: supervised\nsummary: Made by a test.\nblueprint: alphapulse\nnodes: 1\n\
          server: {{ config: server.hcl, hosts: [{{ supervisor: {{ {supervisor} }} }}] }}\n\
          load: [{{ workload: kv2.write, route: leader, rate: 10/s }}]\nwarm_up: 1s\nsteady: 3s\n\
          timeline: [{steps}]\nrecovery: {{ within: 30s, hold: 2s }}\nexpect: [{row}]\n"
     );
-    let run = finish(Running::scenario(&place, &scenario));
+    let run = finish(Running::scenario(&directory, &scenario));
     run.ended.expect_code(code);
     let journal = std::fs::read_to_string(run.folder.journal())?;
-    assert!(journal.contains(words) || run.ended.all().contains(words), "{}", run.ended.all());
+    assert!(journal.contains(arguments) || run.ended.all().contains(arguments), "{}", run.ended.all());
     Ok(())
 }

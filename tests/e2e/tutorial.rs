@@ -9,10 +9,10 @@ use std::process::Command;
 /// A `sh` block has commands. The first line of a `text` block that follows it must be in their output.
 /// A `console` block is optional for the reader, and is not run.
 pub fn commands_work(page: &str) -> Result<(), Failed> {
-    let place = place(page);
+    let directory = place(page);
     let root = Path::new(env!("CARGO_MANIFEST_DIR"));
     let program = vaultquake();
-    std::os::unix::fs::symlink(root.join("examples"), place.join("examples"))?;
+    std::os::unix::fs::symlink(root.join("examples"), directory.join("examples"))?;
     let folder = Path::new(program.get_program()).parent().ok_or("the program has no folder")?;
     let path = format!("{}:{}", folder.display(), std::env::var("PATH")?);
     let tutorial = std::fs::read_to_string(root.join(format!("docs/{page}.md")))?;
@@ -22,8 +22,8 @@ pub fn commands_work(page: &str) -> Result<(), Failed> {
         match block.split_once('\n') {
             Some(("sh", commands)) => {
                 let mut shell = Command::new("sh");
-                shell.args(["-ec", commands]).current_dir(&place).env("PATH", &path);
-                output = Running::start(&place, &mut shell).end(3 * RUN_WITHIN).all();
+                shell.args(["-ec", commands]).current_dir(&directory).env("PATH", &path);
+                output = Running::start(&directory, &mut shell).end(3 * RUN_WITHIN).all();
             }
             Some(("text", shown)) => {
                 let first = shown.lines().next().unwrap_or_default().trim_end_matches(['…', ' ']);

@@ -132,10 +132,10 @@ fn lost_by_postgresql(vault: &Vault) -> Result<(), Failed> {
     fails_with(vault, "examples/asynchronous-commit.yaml", "no-lost-writes fail")
 }
 
-fn fails_with(vault: &Vault, scenario: &str, words: &str) -> Result<(), Failed> {
+fn fails_with(vault: &Vault, scenario: &str, expected: &str) -> Result<(), Failed> {
     let output = vault.vaultquake(&["run", scenario])?;
     let out = text(&output);
-    if output.status.code() == Some(1) && out.contains(words) { Ok(()) } else { Err(Failed::from(out)) }
+    if output.status.code() == Some(1) && out.contains(expected) { Ok(()) } else { Err(Failed::from(out)) }
 }
 
 /// A run passes only with evidence for each fault and its heal.

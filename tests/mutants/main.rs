@@ -128,9 +128,9 @@ fn live(shared: &Shared, mode: Mode) -> Vec<Trial> {
 fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) -> Result<(), Failed> {
     let mut bench = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
     bench.turn = Some(Turn::again(bench.turn.take())?);
-    let place = tempfile::tempdir()?;
+    let directory = tempfile::tempdir()?;
     let slot = &mut bench.testbed;
-    let (folder, mut run) = match run_on(slot, means, mutant, &place) {
+    let (folder, mut run) = match run_on(slot, means, mutant, &directory) {
         Ok(ran) => ran,
         // On a busy machine, a node once hung forever.
         Err(error) => {
@@ -138,7 +138,7 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
             if let Some(mut testbed) = slot.take() {
                 testbed.down();
             }
-            run_on(slot, means, mutant, &place)?
+            run_on(slot, means, mutant, &directory)?
         }
     };
     // As in a saved run, so that a busy machine does not excuse the bug.
@@ -146,7 +146,7 @@ fn shake(shared: &Shared, means: &Means, mutant: &'static Mutant, mode: Mode) ->
     let (verdicts, result) = matrix::verdicts(&run);
     if let Some(wrong) = matrix::wrong(mutant, &verdicts, &result) {
         // Printed at once, because all runs together take minutes.
-        eprintln!("{}: {wrong}\n  the run is kept in {}", mutant.name, place.keep().display());
+        eprintln!("{}: {wrong}\n  the run is kept in {}", mutant.name, directory.keep().display());
         return Err(wrong.into());
     }
     if mode == Mode::Save {
@@ -159,10 +159,10 @@ fn run_on(
     slot: &mut Option<Testbed>,
     Means { server, before, postgres }: &Means,
     mutant: &'static Mutant,
-    place: &TempDir,
+    directory: &TempDir,
 ) -> Result<(RunFolder, SavedRun)> {
     if live::takes_its_own(mutant)? {
-        return live::run_alone(server, before, postgres, mutant, place.path());
+        return live::run_alone(server, before, postgres, mutant, directory.path());
     }
     if slot.is_none() {
         *slot = Some(Testbed::up(&server.path, postgres)?);

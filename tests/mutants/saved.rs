@@ -76,8 +76,8 @@ pub fn read(name: &str) -> Result<SavedRun> {
 
 /// Judges the run as if it were very long: from a folder, and with its history in many blocks and chunks.
 pub fn check_in_tiny_pieces(run: &SavedRun, whole: &RunResult) -> Result<()> {
-    let place = tempfile::tempdir()?;
-    let folder = RunFolder::make(place.path())?;
+    let directory = tempfile::tempdir()?;
+    let folder = RunFolder::make(directory.path())?;
     save(run, &folder);
     let source = RunSource::open(&folder)?;
     let found = FolderJudge::read(source, Sizes { block: 13, chunk: 4, memory_bytes: 0 }, &|_| {}).result();

@@ -16,8 +16,8 @@ fn lines_outside_code(page: &Path) -> Vec<String> {
 /// As GitHub and mdBook make them.
 fn anchors(page: &Path) -> Vec<String> {
     let anchor = |heading: &str| {
-        let words = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
-        words.replace(|it: char| !it.is_alphanumeric() && !"-_".contains(it), "")
+        let anchor = heading.trim_start_matches('#').trim().to_lowercase().replace(' ', "-");
+        anchor.replace(|it: char| !it.is_alphanumeric() && !"-_".contains(it), "")
     };
     lines_outside_code(page).iter().filter(|line| line.starts_with('#')).map(|line| anchor(line)).collect()
 }

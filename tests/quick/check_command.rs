@@ -23,7 +23,7 @@ fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
 fn only_errors_and_warnings_that_are_not_allowed_fail() {
     let slow = SOUND.replace("multiplier = 1", "multiplier = 5");
     let slower = SOUND.replace("= 1\n", "= 9\n");
-    for (text, arguments, code, words) in [
+    for (text, arguments, code, expected) in [
         (SOUND, &[][..], 0, "for Vault 2.0.1, but 1 of 9 values is not verified. That server is a guess"),
         (
             SOUND,
@@ -48,7 +48,7 @@ fn only_errors_and_warnings_that_are_not_allowed_fail() {
     ] {
         let (output, printed) = check(text, arguments);
         assert_exit(&output, code, &[]);
-        assert!(printed.contains(words), "{printed}");
+        assert!(printed.contains(expected), "{printed}");
     }
 }
 
@@ -56,7 +56,7 @@ fn only_errors_and_warnings_that_are_not_allowed_fail() {
 fn an_accept_file_excuses_only_what_it_names() {
     let file = tempfile::NamedTempFile::new().unwrap();
     let of_others = "{ code: no-budget, reason: a }, { gone: aws, reason: a }";
-    for (keys, code, words) in [
+    for (keys, code, expected) in [
         ("code: unknown-option", 0, "\n  accepted: ours\n"),
         ("code: unknown-option, match: colour", 1, "\n1 problem "),
         ("code: unknown-option, object: '*'", 1, "\n2 problems "),
@@ -66,7 +66,7 @@ fn an_accept_file_excuses_only_what_it_names() {
         let config = SOUND.replace("#top", "colour = 1\nflavour = 1");
         let (output, printed) = check(config, &["--accept", file.path().to_str().unwrap()]);
         assert_exit(&output, code, &[]);
-        assert!(printed.contains(words) && !printed.contains("no-budget"), "{printed}");
+        assert!(printed.contains(expected) && !printed.contains("no-budget"), "{printed}");
     }
 }
 
@@ -87,7 +87,7 @@ fn json_has_the_code_and_the_place_whatever_the_line_ends_are() {
 
 #[test]
 fn wrong_input_is_a_usage_error() {
-    for (text, arguments, words) in [
+    for (text, arguments, expected) in [
         (SOUND, &["--server", "valut@1.21.4"][..], "did you mean `vault@1.21.4`"),
         (SOUND, &["--server", "vault@1.x"], "not a version"),
         (SOUND, &["--server", "image:vault"], "name the image's version"),
@@ -95,6 +95,6 @@ fn wrong_input_is_a_usage_error() {
         (SOUND, &["missing.hcl"], "no such file"),
         ("path \"a\" { capabilities = [] }", &[], "this is a policy"),
     ] {
-        assert_exit(&check(text, arguments).0, 64, &[words]);
+        assert_exit(&check(text, arguments).0, 64, &[expected]);
     }
 }

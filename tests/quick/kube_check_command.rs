@@ -27,7 +27,7 @@ fn only_problems_that_are_not_accepted_and_unread_objects_fail() {
     let rolling = SOUND.replace("OnDelete", "RollingUpdate");
     let unreadable = SOUND.replace("maxUnavailable: 1", "maxUnavailable: {}");
     let entry = |object: &str| format!("{{ code: rolling-update, object: '{object}', reason: by Argo }}");
-    for (objects, accept, code, words) in [
+    for (objects, accept, code, expected) in [
         (SOUND, "", 0, "\nunknown: whether volumes can follow"),
         (
             &format!("Pulled: a/b:1\nDigest: sha256:0\n---\n{SOUND}"),
@@ -43,7 +43,7 @@ fn only_problems_that_are_not_accepted_and_unread_objects_fail() {
     ] {
         let (output, text) = check(objects, accept, &[]);
         assert_exit(&output, code, &[]);
-        assert!(text.contains(words), "{words}: {text}");
+        assert!(text.contains(expected), "{expected}: {text}");
     }
     assert_exit(
         &check(SOUND, "{ code: rolling-updates, reason: a }", &[]).0,
@@ -70,10 +70,10 @@ fn json_and_sarif_name_the_line_of_the_values_whatever_the_encoding_is() {
     };
     let report = read(objects.as_bytes(), "json");
     assert_eq!(report, read(&utf16, "json"));
-    let places =
+    let locations =
         report["findings"].as_array().unwrap().iter().map(|it| json!([it["code"], it["file"], it["line"]]));
     assert_eq!(
-        Value::from_iter(places),
+        Value::from_iter(locations),
         json!([["unknown-option", "values.yaml", 7], ["rolling-update", "values.yaml", 2]])
     );
     assert_eq!(report["findings"][1]["values"], json!({ "server": { "updateStrategyType": "OnDelete" } }));

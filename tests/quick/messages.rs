@@ -30,8 +30,8 @@ fn a_broken_scenario() {
 /// The user has to change the command, not the machine.
 #[test]
 fn an_unknown_version() {
-    let words = ["2.99.0", "2.7.2", "--allow-unpinned", "openbao=/path/to/bao"];
-    refused(&[SCENARIO, "--server", "openbao@2.99.0"], 64, &words);
+    let expected = ["2.99.0", "2.7.2", "--allow-unpinned", "openbao=/path/to/bao"];
+    refused(&[SCENARIO, "--server", "openbao@2.99.0"], 64, &expected);
 }
 
 #[test]
@@ -61,8 +61,8 @@ fn a_server_that_cannot_be_had() {
         let out = folder.path().join("out");
         let mut command = run(&out, &[SCENARIO]);
         command.args(deny).env("PATH", folder.path()).env("VAULTQUAKE_CACHE", folder.path().join("cache"));
-        let words = ["skipped leader-kill-fast: ", "pip is missing", "nothing was judged"];
-        assert_exit(&command.output().unwrap(), code, &words);
+        let expected = ["skipped leader-kill-fast: ", "pip is missing", "nothing was judged"];
+        assert_exit(&command.output().unwrap(), code, &expected);
         assert!(find_run_folders(&out).is_empty(), "there was nothing to run");
     }
 }

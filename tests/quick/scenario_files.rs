@@ -169,17 +169,17 @@ impl SharedText {
         let (before, rest) = plan.split_once("\nalso judged and shown\n").unwrap();
         let (rows, after) = rest.split_at(rest.find("\noverrides\n").unwrap_or(rest.len()));
         let mut ids = Vec::new();
-        let mut own = String::new();
+        let mut specific = String::new();
         for row in rows.split_inclusive('\n') {
             let id = row.split_whitespace().next().unwrap();
             ids.push(id);
             match id {
                 // Its limit comes from the scenario.
-                "recovery.redundancy" => own.push_str(row),
+                "recovery.redundancy" => specific.push_str(row),
                 _ => assert_eq!(self.rows.entry(id.to_owned()).or_insert_with(|| row.to_owned()), row),
             }
         }
-        format!("{before}\nalso judged and shown\n  {}\n{own}{after}", ids.join(", "))
+        format!("{before}\nalso judged and shown\n  {}\n{specific}{after}", ids.join(", "))
     }
 
     fn into_text(self) -> String {
@@ -194,8 +194,8 @@ fn every_shipped_scenario_has_a_plan() {
     for (path, scenario) in shipped() {
         assert_eq!(scenario.name, stem(&path), "a shipped scenario bears its file's name");
         let blueprint = format!("{}-{}", scenario.blueprint.name, scenario.blueprint.seal.kind.name());
-        let own = shared.entry(blueprint).or_default().take_from(&plan::describe(&scenario));
-        assert_snapshot("plans", scenario.name, &own);
+        let specific = shared.entry(blueprint).or_default().take_from(&plan::describe(&scenario));
+        assert_snapshot("plans", scenario.name, &specific);
     }
     for (blueprint, text) in shared {
         assert_snapshot("blueprints", blueprint, &text.into_text());
@@ -221,7 +221,7 @@ fn known_findings_name_expectations_that_their_scenarios_have() {
         .into_iter()
         .flat_map(|(_, scenario)| {
             let words: Vec<_> = scenario.own_expectations.iter().map(Assertion::words).collect();
-            words.into_iter().map(move |words| (scenario.name.clone(), words))
+            words.into_iter().map(move |description| (scenario.name.clone(), description))
         })
         .collect();
     let findings = load_known_findings(Path::new("scenarios/known-findings.yaml"))

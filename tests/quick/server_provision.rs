@@ -352,15 +352,15 @@ fn a_changed_cache_is_refused_and_downloaded_again() {
 #[test]
 fn path_is_searched_first() {
     let world = World::new();
-    let own = world.bin().join("bao");
-    write_program(&own, &program("OpenBao v2.7.2 (mine)", &world.at("asked")));
+    let on_path = world.bin().join("bao");
+    write_program(&on_path, &program("OpenBao v2.7.2 (mine)", &world.at("asked")));
     let (binary, heard) = world.provision_heard();
-    assert_eq!((binary.origin, &binary.path), (Origin::Path, &own));
+    assert_eq!((binary.origin, &binary.path), (Origin::Path, &on_path));
     assert_eq!(provision(&spec("openbao"), &world.options(), &mut |_| {}).unwrap(), binary);
     assert!(heard.contains("not the official build"), "{heard}");
     assert_eq!(world.downloads().len(), 0);
 
-    write_program(&own, &program("OpenBao v2.6.1 (mine)", &world.at("asked")));
+    write_program(&on_path, &program("OpenBao v2.6.1 (mine)", &world.at("asked")));
     let (binary, heard) = world.provision_heard();
     assert_eq!(binary.origin, Origin::Installed);
     assert!(heard.contains("is openbao 2.6.1, not 2.7.2: not used"), "{heard}");

@@ -12,9 +12,9 @@ struct Ended {
     stderr: String,
 }
 
-fn vaultquake(folder: &Path, words: &[&str]) -> Ended {
+fn vaultquake(folder: &Path, arguments: &[&str]) -> Ended {
     let mut command = Command::new(env!("CARGO_BIN_EXE_vaultquake"));
-    command.args(words).current_dir(folder).env("VAULTQUAKE_CACHE", folder.join("cache"));
+    command.args(arguments).current_dir(folder).env("VAULTQUAKE_CACHE", folder.join("cache"));
     let output = command.output().unwrap();
     let text = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
     let code = output.status.code().unwrap_or(-1);

@@ -38,9 +38,9 @@ fn each_kind_of_yaml_file_is_accepted_when_right_and_refused_when_wrong() {
         let (index, line) = text.lines().enumerate().find(|(_, line)| has_key(line)).unwrap();
         let with =
             |new: &str| text.replacen(&format!("\n{line}"), &format!("\n{}", line.replacen(": ", new, 1)), 1);
-        let place = format!("a.yaml:{}:", index + 1);
-        assert_exit(&validate(folder.path(), "a.yaml", &with("x: ")), 64, &[&place, &format!("`{key}x`")]);
-        assert_exit(&validate(folder.path(), "a.yaml", &with(":\u{a0}")), 64, &[&place, "no-break space"]);
+        let location = format!("a.yaml:{}:", index + 1);
+        assert_exit(&validate(folder.path(), "a.yaml", &with("x: ")), 64, &[&location, &format!("`{key}x`")]);
+        assert_exit(&validate(folder.path(), "a.yaml", &with(":\u{a0}")), 64, &[&location, "no-break space"]);
     }
     let unknown = "divergences:\n  - { case: no/such, server: vault, versions: [2.0.1], reason: a }\n";
     assert_exit(&validate(folder.path(), "a.yaml", unknown), 64, &["a.yaml:2:", "there is no case"]);

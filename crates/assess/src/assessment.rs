@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_configcheck::Subject;
-use vaultquake_intake::{Code, Event, Finding, Harm, MentioningFile, Place, SheetRow, TakenFile};
+use vaultquake_intake::{Code, Event, Finding, Harm, MentioningFile, SheetRow, SourceLocation, TakenFile};
 use vaultquake_model::{Provenance, UsedExcuse, Verdict};
 
 pub const VERSION: u32 = 1;
@@ -122,7 +122,8 @@ pub struct Risk {
     pub what: String,
     /// What the files show of its cause.
     pub causes: Vec<String>,
-    pub places: Vec<Place>,
+    #[serde(rename = "places")]
+    pub locations: Vec<SourceLocation>,
     /// The events in whose drills it was seen. Empty if it was only read from the files.
     pub events: Vec<Event>,
     /// The reports that show it.
@@ -157,7 +158,8 @@ pub struct Difference {
     #[schemars(with = "String")]
     pub code: Code,
     /// Empty if it concerns the surroundings of all files.
-    pub places: Vec<FileLines>,
+    #[serde(rename = "places")]
+    pub locations: Vec<FileLines>,
     /// What was done, in sentences.
     pub done: String,
     /// What therefore was not tested.
@@ -195,7 +197,7 @@ impl Risk {
     }
 
     /// With its question or the reason for accepting it.
-    pub fn in_words(&self) -> String {
+    pub fn describe(&self) -> String {
         match (&self.accepted, &self.question) {
             (Some(reason), _) => format!("{} You accept this: {reason}", self.what),
             (None, Some(_)) => format!(
@@ -366,7 +368,8 @@ pub struct NotRun {
     pub event: Event,
     /// False if this deployment cannot suffer it.
     pub is_needed: bool,
-    pub why: String,
+    #[serde(rename = "why")]
+    pub reason: String,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -374,7 +377,8 @@ pub struct TriedFix {
     /// The id of the risk.
     pub risk: String,
     pub change: String,
-    pub place: Place,
+    #[serde(rename = "place")]
+    pub location: SourceLocation,
     pub trial: Comparison,
     pub is_in_patch: bool,
     /// Why a fix that helped is not in the patch.

@@ -14,7 +14,7 @@ use vaultquake_driver::frontend;
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::laboratory::{Laboratory, LaboratoryOutcome};
 use vaultquake_driver::progress_output::Console;
-use vaultquake_driver::schedule::{AROUND_THE_FAULT, BusyShare, Places, Step, WINDOW, time_for};
+use vaultquake_driver::schedule::{AROUND_THE_FAULT, BusyShare, Slots, Step, WINDOW, time_for};
 use vaultquake_intake::Event;
 use vaultquake_model::counted;
 use vaultquake_run::runner::{ParallelRuns, Stop, StopReason};
@@ -31,7 +31,7 @@ pub struct Bench {
     pub console: Arc<Console>,
     pub interrupts: Arc<Interrupts>,
     pub deadline: Instant,
-    pub places: Mutex<Places>,
+    pub slots: Mutex<Slots>,
 }
 
 #[derive(Clone, Copy)]
@@ -60,8 +60,8 @@ struct Running<'s, 'v> {
 }
 
 impl Running<'_, '_> {
-    fn abort(&self, why: &str) {
-        self.stop.ask(StopReason::Aborted(why.to_owned()));
+    fn abort(&self, reason: &str) {
+        self.stop.ask(StopReason::Aborted(reason.to_owned()));
     }
 }
 
@@ -83,24 +83,24 @@ impl Bench {
         if waiting.is_empty() {
             return;
         }
-        let mut places = self.places.lock().unwrap();
+        let mut locations = self.slots.lock().unwrap();
         // A long drill that starts last would run alone. The order matters only if time may run out.
-        if self.obstacle(2 * time_for(waiting.iter().map(Job::length), places.now)).is_none() {
+        if self.obstacle(2 * time_for(waiting.iter().map(Job::length), locations.now)).is_none() {
             waiting.make_contiguous().sort_by_key(|job| std::cmp::Reverse(job.length()));
         }
         let began = Instant::now();
         let total = waiting.len();
         let mut done = 0;
-        let estimate = duration(time_for(waiting.iter().map(Job::length), places.now).as_secs_f64());
+        let estimate = duration(time_for(waiting.iter().map(Job::length), locations.now).as_secs_f64());
         self.console.line(&format!("{purpose}: {}, about {estimate}", counted(total as u64, "run")));
         let bar = frontend::installed().and_then(|frontend| frontend.progress_bar(String::new()));
-        let siblings = &ParallelRuns::crowded(places.most);
+        let siblings = &ParallelRuns::crowded(locations.most);
         let mut busy_share = BusyShare::watch();
         std::thread::scope(|scope| {
             let mut running: Vec<Running> = Vec::new();
             while !(waiting.is_empty() && running.is_empty()) {
                 self.drop_what_cannot_start(&mut waiting);
-                match places.step(busy_share.take(), running.len() as u16) {
+                match locations.step(busy_share.take(), running.len() as u16) {
                     Step::Start => running.extend(waiting.pop_front().map(|job| {
                         let stop = Stop::default();
                         let own_stop = stop.clone();
@@ -120,7 +120,7 @@ impl Bench {
                     .for_each(|run| run.abort(FILE_FAILS));
                 let ended: Vec<_> = running.extract_if(.., |run| run.thread.is_finished()).collect();
                 let rest = running.iter().map(|run| run.job.length().saturating_sub(run.began.elapsed()));
-                let left = time_for(rest.chain(waiting.iter().map(Job::length)), places.now);
+                let left = time_for(rest.chain(waiting.iter().map(Job::length)), locations.now);
                 let status = |done| match left.as_secs() {
                     0 => format!("{done} of {total}"),
                     left_s => format!("{done} of {total}, about {} left", duration(left_s as f64)),
@@ -129,10 +129,10 @@ impl Bench {
                     let result = thread.join().unwrap_or_else(|panic| std::panic::resume_unwind(panic));
                     let unusable = result.as_ref().err();
                     match unusable.and_then(|unusable| self.again(job, unusable)).zip(unusable) {
-                        Some((again, Unusable { why, remedy })) => {
-                            self.console.line(&format!("{}: is repeated, because {why}", job.name()));
+                        Some((again, Unusable { reason, remedy })) => {
+                            self.console.line(&format!("{}: is repeated, because {reason}", job.name()));
                             if *remedy == Remedy::FewerRuns {
-                                places.give_up_one();
+                                locations.give_up_one();
                             }
                             // Every drill gets its first run before any gets another.
                             waiting.insert(if again.attempt == 1 { 0 } else { waiting.len() }, again);
@@ -141,7 +141,7 @@ impl Bench {
                             done += 1;
                             let outcome = in_short(&result, job.variant.upper_bound(job.event));
                             self.console.line(&format!("{}: {outcome} ({})", job.name(), status(done)));
-                            job.variant.record(job.event, result.map_err(|unusable| unusable.why));
+                            job.variant.record(job.event, result.map_err(|unusable| unusable.reason));
                         }
                     }
                 }
@@ -164,7 +164,7 @@ impl Bench {
         waiting.retain(|job| {
             let obstacle =
                 job.variant.cannot_set_up(job.event).then_some(FILE_FAILS).or(self.obstacle(job.length()));
-            obstacle.inspect(|why| job.variant.record(job.event, Err((*why).to_owned()))).is_none()
+            obstacle.inspect(|reason| job.variant.record(job.event, Err((*reason).to_owned()))).is_none()
         });
     }
 
@@ -176,8 +176,8 @@ impl Bench {
     ) -> Result<DrillResult, Unusable> {
         let stopped =
             || match self.obstacle(Duration::ZERO).or(variant.cannot_set_up(event).then_some(FILE_FAILS)) {
-                Some(why) => Unusable { why: why.to_owned(), remedy: Remedy::None },
-                None => Unusable { why: GAVE_WAY.to_owned(), remedy: Remedy::Later },
+                Some(reason) => Unusable { reason: reason.to_owned(), remedy: Remedy::None },
+                None => Unusable { reason: GAVE_WAY.to_owned(), remedy: Remedy::Later },
             };
         let _registered = self.interrupts.register(stop).ok_or_else(stopped)?;
         let drill = variant.plan.drill(event).ok_or_else(stopped)?;
@@ -193,7 +193,7 @@ impl Bench {
             let folder = Path::new("runs").join(run.folder.file_name().unwrap_or_default());
             variant.violations.record(event, &folder, &run.result);
         }
-        let is_ours = |why: &str| [GAVE_WAY, OUT_OF_TIME, FILE_FAILS].contains(&why);
+        let is_ours = |reason: &str| [GAVE_WAY, OUT_OF_TIME, FILE_FAILS].contains(&reason);
         if self.interrupts.caught()
             || matches!(stop.reason(), Some(StopReason::Aborted(why)) if is_ours(&why))
         {
@@ -201,7 +201,7 @@ impl Bench {
         }
         // A setup can fail by chance, but one that the server refuses fails again.
         let unstarted = |error: vaultquake_model::error::Error| Unusable {
-            why: error.to_string().split_whitespace().collect::<Vec<_>>().join(" "),
+            reason: error.to_string().split_whitespace().collect::<Vec<_>>().join(" "),
             remedy: if attempt == 1 { Remedy::AnotherRun } else { Remedy::None },
         };
         let files = match run.map_err(unstarted)? {
@@ -218,13 +218,13 @@ impl Bench {
         };
         variant.differences.lock().unwrap().extend(files.differences);
         let failure = files.failure.ok_or_else(stopped)?;
-        let why = failure.what.clone();
+        let reason = failure.what.clone();
         let run = Path::new("runs").join(files.folder.file_name().unwrap_or_default());
         variant.failures.lock().unwrap().push(FailedSetup { failure, first_host: drill.first_host, run });
         Err(if variant.cannot_set_up(event) {
             stopped()
         } else {
-            Unusable { why, remedy: Remedy::AnotherRun }
+            Unusable { reason, remedy: Remedy::AnotherRun }
         })
     }
 }
@@ -233,7 +233,7 @@ fn in_short(result: &Result<DrillResult, Unusable>, upper_bound: Option<DrillRes
     let reading = match (result, upper_bound) {
         (Ok(reading), _) => reading,
         (Err(_), Some(bound)) => return format!("at most {} without service", duration(bound.outage_s())),
-        (Err(unusable), None) => return format!("no result, because {}", unusable.why),
+        (Err(unusable), None) => return format!("no result, because {}", unusable.reason),
     };
     let mut parts = vec![format!("{} without service", duration(reading.outage_s()))];
     if reading.lasting_share() > 0.0 {

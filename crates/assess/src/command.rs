@@ -4,10 +4,10 @@ use crate::bench::Bench;
 use crate::drilling::{Session, risks_so_far};
 use crate::equipment::{Equipment, open_laboratory, server_candidates, state_server};
 use crate::logged_growth::LoggedGrowth;
-use crate::plan::{Setting, Timing, storage};
+use crate::plan::{DrillSetting, Timing, storage};
 use crate::sizes::{Capacity, trials};
 use crate::variant::Variant;
-use crate::{collecting, doubts, inputs, page, questions, trend};
+use crate::{collecting, inputs, page, questions, trend, uncertainties};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
 use vaultquake_driver::accept_file::{AcceptFile, AcceptedFinding};
@@ -17,7 +17,7 @@ use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::options::{AssessOptions, CheckFormat};
 use vaultquake_driver::progress_output::Console;
-use vaultquake_driver::schedule::{BusyShare, Places};
+use vaultquake_driver::schedule::{BusyShare, Slots};
 use vaultquake_driver::writable_folders::check_out;
 use vaultquake_intake::{Deployment, Facts, UnreadFile};
 use vaultquake_model::{Storage, Verdict, Version};
@@ -71,7 +71,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let mut old = old.transpose().map_err(|error| usage(format!("--against: {error}")))?.map(|(old, _)| old);
     let capacity = Capacity::of_this_machine(options.within.0, &options.out, storage(&deployment).is_raft());
     let sizes = record.as_ref().map(|record| trials(&record.size, &capacity)).unwrap_or_default();
-    let setting = Setting {
+    let setting = DrillSetting {
         takeover: sizes.first().copied(),
         equipment: Equipment::of_this_machine(),
         timing: Timing::longest(old.iter().chain([&deployment])),
@@ -79,13 +79,13 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     };
     let planned = Variant::new(None, deployment.clone(), &setting, PathBuf::new());
     let servers = server_candidates(options, &deployment.facts);
-    let places = options.jobs.map_or_else(|| Places::of_this_machine(planned.plan.weight), Places::at_most);
+    let locations = options.jobs.map_or_else(|| Slots::of_this_machine(planned.plan.weight), Slots::at_most);
     let outline = page::Outline {
         variant: &planned,
         old_facts: old.as_ref().map(|old| old.facts.sheet()),
         ignored: ignored.len(),
         server: &servers[0],
-        at_once: places.now,
+        at_once: locations.now,
         is_verbose: vaultquake_driver::shell::verbosity_flag().is_some(),
         growth: setting.traffic.as_ref().map(|log| LoggedGrowth::of(log).text),
         options,
@@ -114,7 +114,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         console,
         interrupts: interrupts.clone(),
         deadline: began + options.within.0,
-        places: places.into(),
+        slots: locations.into(),
     };
     // Between two runs too, a signal must leave time for the report.
     let _registered = interrupts.register(&Stop::default());
@@ -125,7 +125,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     assessment.left_aside = ignored;
     assessment.started_at = started_at.to_string();
     assessment.took_s = began.elapsed().as_secs_f64();
-    session.publish(&mut assessment, &planned.deployment.place).map_err(CommandError::setup)?;
+    session.publish(&mut assessment, &planned.deployment.location).map_err(CommandError::setup)?;
     let standing = assessment.change.as_ref().map_or(assessment.standing, |change| change.standing);
     Ok(if interrupts.caught() { Exit::Interrupted } else { Verdict::from(standing).into() })
 }
@@ -140,7 +140,7 @@ pub fn show_trend(folder: &Path) -> Option<serde_json::Value> {
 
 fn show_plan(
     outline: &page::Outline,
-    setting: &Setting,
+    setting: &DrillSetting,
     accepted: &[AcceptedFinding],
 ) -> Result<Exit, CommandError> {
     let page::Outline { variant, options, .. } = outline;
@@ -148,8 +148,8 @@ fn show_plan(
     if matches!(options.format, CheckFormat::Sarif) {
         print_json(&page::sarif(
             &risks,
-            &doubts::undecided(variant, &variant.plan.not_run),
-            &variant.deployment.place,
+            &uncertainties::undecided(variant, &variant.plan.not_run),
+            &variant.deployment.location,
         ));
     } else {
         print_json(&outline.json(&risks));
@@ -173,7 +173,7 @@ fn read_traffic(deployment: &mut Deployment, console: &Console) -> Option<Rates>
     let path = deployment.audit_logs.first()?.clone();
     let log = traffic::read_logs(&deployment.audit_logs, console).map_err(|error| error.why);
     let rates = log.and_then(|log| traffic::rates(&log).map_err(String::from));
-    rates.map_err(|why| deployment.unread.push(UnreadFile { path, why })).ok()
+    rates.map_err(|reason| deployment.unread.push(UnreadFile { path, reason })).ok()
 }
 
 fn new_folder(out: &Path, started_at: jiff::Timestamp, name: &str) -> PathBuf {

@@ -69,7 +69,7 @@ impl Comparison {
     }
 
     /// Such as `the failover took 2.1 s (1.8 to 2.4 s) instead of 11 s (9 to 12 s)`.
-    pub fn in_words(&self) -> String {
+    pub fn describe(&self) -> String {
         let happened = match &self.metric {
             Metric::Outage => "the outage lasted".to_owned(),
             Metric::Failover => "the failover took".to_owned(),

@@ -1,8 +1,8 @@
 //! The standing of a deployment, and its cause. A guess carries no verdict, neither a good nor a bad one.
 
 use crate::assessment::{Difference, EventCost, Forecast, Risk, Standing};
-use crate::doubts::NO_DRILL_SHOWS;
 use crate::events::describe;
+use crate::uncertainties::NO_DRILL_SHOWS;
 use crate::words::{availability, duration};
 use vaultquake_intake::{Basis, Code, FactName, Harm, SheetRow, open_questions};
 use vaultquake_model::{CheckOutcome, Excuse, UsedExcuse, counted};
@@ -36,7 +36,8 @@ pub fn conclude(
         observations.push(Observation::new("the facts", CheckOutcome::Undecided));
     }
     observations.extend(risks.iter().filter_map(Risk::observation));
-    observations.extend(undecided.iter().map(|doubt| Observation::new(doubt, CheckOutcome::Undecided)));
+    observations
+        .extend(undecided.iter().map(|uncertainty| Observation::new(uncertainty, CheckOutcome::Undecided)));
     observations.extend(excused);
     let decision = decide(&observations);
     Conclusion {
@@ -95,7 +96,7 @@ impl Difference {
         if !self.can_change_result {
             return None;
         }
-        let check = format!("{} {}", self.code.name(), self.place());
+        let check = format!("{} {}", self.code.name(), self.location());
         let mut observation = Observation::new(check.trim_end(), CheckOutcome::Undecided);
         observation.claim(Excuse::Accepted, self.accepted.as_ref()?);
         Some(observation)
@@ -124,8 +125,8 @@ fn headline(
     let Some(costliest) = events.iter().max_by(by_month) else {
         let reason = undecided
             .iter()
-            .filter(|doubt| doubt.starts_with(NO_DRILL_SHOWS))
-            .find_map(|doubt| doubt.split_once(": "));
+            .filter(|uncertainty| uncertainty.starts_with(NO_DRILL_SHOWS))
+            .find_map(|uncertainty| uncertainty.split_once(": "));
         return format!(
             "No drill gave a result{}",
             reason.map_or(".".into(), |(_, reason)| format!(": {reason}"))
@@ -138,8 +139,8 @@ fn headline(
         format!("Outages exceed the budget, and {} costs the most.", describe(costliest.event).subject)
     } else if questions > 0 {
         format!("The verdict depends on {} about the deployment.", counted(questions, "open question"))
-    } else if let Some(doubt) = undecided.first() {
-        first_sentence(doubt).to_owned()
+    } else if let Some(uncertainty) = undecided.first() {
+        first_sentence(uncertainty).to_owned()
     } else if budget == CheckOutcome::Undecided {
         "The verdict depends on how often things fail, so state your rates.".to_owned()
     } else {
@@ -174,10 +175,10 @@ fn first_sentence(text: &str) -> &str {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::doubts::{undecided, unmeasured};
     use crate::forecast::forecast;
     use crate::reading::DrillResult;
     use crate::testing::{HAPROXY, RAFT, SOUND, outage, variant};
+    use crate::uncertainties::{undecided, unmeasured};
     use vaultquake_intake::Event;
 
     fn standing(slo: f64, skipped: Option<Event>, risks: &[Risk]) -> Standing {
@@ -202,9 +203,9 @@ mod tests {
         variant.events().for_each(|event| variant.record(event, Ok(outage(2.0))));
         let forecast = forecast(&variant, None);
         let risks = crate::risks::risks(&variant, &forecast, Vec::new());
-        let mut doubts = undecided(&variant, &variant.not_run());
-        doubts.extend(unmeasured(&variant, &risks));
-        conclude(&variant.deployment.facts.sheet(), &forecast, &risks, &doubts, Vec::new()).standing
+        let mut uncertainties = undecided(&variant, &variant.not_run());
+        uncertainties.extend(unmeasured(&variant, &risks));
+        conclude(&variant.deployment.facts.sheet(), &forecast, &risks, &uncertainties, Vec::new()).standing
     }
 
     fn with_sheet(sheet: &str) -> Standing {

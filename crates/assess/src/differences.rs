@@ -8,7 +8,7 @@ use crate::variant::Variant;
 use crate::words::listed;
 use std::collections::BTreeSet;
 use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_intake::{Code, Configuration, Finding, Harm, Place, Source};
+use vaultquake_intake::{Code, Configuration, Finding, Harm, Source, SourceLocation};
 use vaultquake_model::{FileDifference, counted};
 use vaultquake_report::file_with_lines;
 
@@ -29,7 +29,7 @@ pub fn list(variant: &Variant, accepted: &[AcceptedFinding]) -> Vec<Difference> 
         reported.filter_map(|found| placed(found, variant)).chain(not_run(variant)).collect();
     all.iter_mut().for_each(|difference| difference.accept(accepted));
     all.sort_by_key(|entry| {
-        (!entry.can_change_result, entry.places.iter().any(|place| !place.lines.is_empty()))
+        (!entry.can_change_result, entry.locations.iter().any(|location| !location.lines.is_empty()))
     });
     merged(all)
 }
@@ -49,12 +49,12 @@ fn placed(found: FileDifference, variant: &Variant) -> Option<Difference> {
             }
         }
         Some(file) => {
-            let lines: Vec<_> = found.lines.iter().map(|line| file.source.place(*line)).collect();
+            let lines: Vec<_> = found.lines.iter().map(|line| file.source.location(*line)).collect();
             Some(Difference::new(found).at([whole(&file.source)]).at(lines))
         }
         None if variant.plan.differences.contains(&found) => {
-            let place = FileLines { file: path, lines: found.lines.iter().copied().collect() };
-            Some(Difference { places: vec![place], ..Difference::new(found) })
+            let index = FileLines { file: path, lines: found.lines.iter().copied().collect() };
+            Some(Difference { locations: vec![index], ..Difference::new(found) })
         }
         None => {
             if found.lines.is_empty() {
@@ -66,8 +66,8 @@ fn placed(found: FileDifference, variant: &Variant) -> Option<Difference> {
     }
 }
 
-fn whole(source: &Source) -> Place {
-    Place { file: source.file.clone(), line: 0 }
+fn whole(source: &Source) -> SourceLocation {
+    SourceLocation { file: source.file.clone(), line: 0 }
 }
 
 /// The files of programs that no drill has.
@@ -75,7 +75,7 @@ fn not_run(Variant { deployment, plan, .. }: &Variant) -> Option<Difference> {
     let is_given = |source: &Source| {
         plan.given
             .iter()
-            .any(|file| file.source.place(1) == source.place(1) || file.source.text == source.text)
+            .any(|file| file.source.location(1) == source.location(1) || file.source.text == source.text)
     };
     let servers = deployment.server.configurations.iter().flatten();
     let balancer = deployment.balancer.iter().map(|balancer| &balancer.source);
@@ -87,13 +87,16 @@ fn not_run(Variant { deployment, plan, .. }: &Variant) -> Option<Difference> {
     let rules = deployment.rules.iter().filter(|_| !plan.has_rules).flat_map(|rules| &rules.sources);
     let missing = servers.chain(balancer).chain(clients).chain(rules).filter(|source| !is_given(source));
     let found = FileDifference::decisive("A file of a program reached no drill.", "all that it configures");
-    Some(Difference::new(found).at(missing.map(whole))).filter(|difference| !difference.places.is_empty())
+    Some(Difference::new(found).at(missing.map(whole))).filter(|difference| !difference.locations.is_empty())
 }
 
 /// Joins the entries that say the same of several files, and those that leave the same untested in one file.
 fn merged(all: Vec<Difference>) -> Vec<Difference> {
     let same_files = |one: &Difference, other: &Difference| {
-        one.places.iter().map(|place| &place.file).eq(other.places.iter().map(|place| &place.file))
+        one.locations
+            .iter()
+            .map(|location| &location.file)
+            .eq(other.locations.iter().map(|location| &location.file))
     };
     merged_by(merged_by(all, |one, other| one.done == other.done), same_files)
 }
@@ -113,13 +116,13 @@ pub fn merged_by(all: Vec<Difference>, is_alike: fn(&Difference, &Difference) ->
                 known.done += &format!(" {sentence}");
             }
         }
-        next.places.into_iter().for_each(|place| known.add(place));
+        next.locations.into_iter().for_each(|location| known.add(location));
     }
     merged
 }
 
 /// One entry for all that keep the verdict undecided, because the list has the details.
-pub fn doubt(differences: &[Difference]) -> Option<String> {
+pub fn uncertainty_of(differences: &[Difference]) -> Option<String> {
     let mut open = differences.iter().filter(|difference| difference.is_open());
     let first = open.next()?.with_way_out();
     Some(match open.count() as u64 {
@@ -132,7 +135,7 @@ impl Difference {
     pub fn new(FileDifference { done, untested, can_change_result, .. }: FileDifference) -> Self {
         Self {
             code: Code::DrillDiffers,
-            places: Vec::new(),
+            locations: Vec::new(),
             done,
             untested,
             can_change_result,
@@ -141,8 +144,8 @@ impl Difference {
     }
 
     /// Line 0 stands for no line in particular.
-    pub fn at(mut self, places: impl IntoIterator<Item = Place>) -> Self {
-        for Place { file, line } in places {
+    pub fn at(mut self, locations: impl IntoIterator<Item = SourceLocation>) -> Self {
+        for SourceLocation { file, line } in locations {
             self.add(FileLines {
                 file,
                 lines: (line > 0).then_some(line).into_iter().collect::<BTreeSet<_>>(),
@@ -151,17 +154,17 @@ impl Difference {
         self
     }
 
-    fn add(&mut self, place: FileLines) {
-        match self.places.iter_mut().find(|known| known.file == place.file) {
-            Some(known) => known.lines.extend(place.lines),
-            None => self.places.push(place),
+    fn add(&mut self, location: FileLines) {
+        match self.locations.iter_mut().find(|known| known.file == location.file) {
+            Some(known) => known.lines.extend(location.lines),
+            None => self.locations.push(location),
         }
     }
 
     /// An entry's `match` can name a file, or words of what was done.
     pub fn accept(&mut self, entries: &[AcceptedFinding]) {
         let finding =
-            Finding::of_harm(self.code, Harm::Unnoticed, format!("{}: {}", self.place(), self.done));
+            Finding::of_harm(self.code, Harm::Unnoticed, format!("{}: {}", self.location(), self.done));
         let entry = entries.iter().find(|entry| self.can_change_result && entry.covers(&finding));
         self.accepted = entry.map(|entry| entry.reason.clone());
     }
@@ -172,21 +175,21 @@ impl Difference {
     }
 
     /// Empty if it concerns the surroundings of all files.
-    pub fn place(&self) -> String {
-        let (named, rest) = self.places.split_at(self.places.len().min(FILES_NAMED_MAX));
-        let named = named
-            .iter()
-            .map(|place| file_with_lines(&place.file, &place.lines.clone().into_iter().collect::<Vec<_>>()));
+    pub fn location(&self) -> String {
+        let (named, rest) = self.locations.split_at(self.locations.len().min(FILES_NAMED_MAX));
+        let named = named.iter().map(|location| {
+            file_with_lines(&location.file, &location.lines.clone().into_iter().collect::<Vec<_>>())
+        });
         listed(named.chain((!rest.is_empty()).then(|| counted(rest.len() as u64, "other file"))), "and")
     }
 
     pub fn with_way_out(&self) -> String {
-        let place = self.place();
+        let location = self.location();
         let Self { done, untested, code, .. } = self;
         format!(
-            "{place}{}{done} Not tested: {untested}. If you have checked that, give --accept an entry with \
+            "{location}{}{done} Not tested: {untested}. If you have checked that, give --accept an entry with \
              `code: {}`.",
-            if place.is_empty() { "" } else { ": " },
+            if location.is_empty() { "" } else { ": " },
             code.name()
         )
     }
@@ -202,13 +205,16 @@ mod tests {
     fn a_difference_has_the_users_place_and_is_a_doubt_until_it_is_accepted() {
         let variant = variant(&SOUND);
         let sound = list(&variant, &[]);
-        assert!(sound[0].place().ends_with("/seal.hcl:3") && doubt(&sound).is_none(), "{sound:?}");
+        assert!(
+            sound[0].location().ends_with("/seal.hcl:3") && uncertainty_of(&sound).is_none(),
+            "{sound:?}"
+        );
 
         let assumed = FileDifference::decisive("A name was assumed.", "the name");
         let files = variant.plan.given.iter().map(|file| format!("/drills/{}", file.name));
         variant.differences.lock().unwrap().extend(files.map(|file| assumed.clone().in_file(file)));
         assert_eq!(list(&variant, &[]).len(), sound.len() + 1);
-        let doubt_with = |entry| doubt(&list(&variant, &accepting(entry)));
+        let doubt_with = |entry| uncertainty_of(&list(&variant, &accepting(entry)));
         assert!(doubt_with("code: drill-differs, match: seal.hcl").unwrap().contains("vault.hcl: A name"));
         assert_eq!(doubt_with("code: drill-differs, match: A name"), None);
     }
@@ -216,6 +222,10 @@ mod tests {
     #[test]
     fn a_file_that_reached_no_drill_is_listed() {
         let variant = variant_on(Equipment { has_haproxy: false, ..equipped() }, &[RAFT, HAPROXY]);
-        assert!(doubt(&list(&variant, &[])).unwrap().contains("haproxy.cfg: A file of a program reached no"));
+        assert!(
+            uncertainty_of(&list(&variant, &[]))
+                .unwrap()
+                .contains("haproxy.cfg: A file of a program reached no")
+        );
     }
 }

@@ -9,7 +9,7 @@ use crate::conclusion::Conclusion;
 use crate::equipment::other_server;
 use crate::experiments::{compare_drills, doubtful, try_fixes};
 use crate::forecast::forecast;
-use crate::plan::Setting;
+use crate::plan::DrillSetting;
 use crate::rehearsals::Rehearsals;
 use crate::risks::{accept, removal_of_voters, risks};
 use crate::sizes::Trial;
@@ -17,8 +17,8 @@ use crate::statements::Statements;
 use crate::total_loss::{Evidence, Restore, has_seal_key};
 use crate::variant::Variant;
 use crate::{
-    collecting, conclusion, differences, doubts, inputs, page, rollout, running, scope, takeover, trend,
-    violations,
+    collecting, conclusion, differences, inputs, page, rollout, running, scope, takeover, trend,
+    uncertainties, violations,
 };
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -28,7 +28,7 @@ use vaultquake_driver::accept_file::AcceptedFinding;
 use vaultquake_driver::frontend::{outln, print_json, wants_colour};
 use vaultquake_driver::options::{AssessOptions, CheckFormat};
 use vaultquake_intake::running::RECORD_FILE;
-use vaultquake_intake::{Deployment, Edit, Event, Place};
+use vaultquake_intake::{Deployment, Edit, Event, SourceLocation};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 
@@ -39,7 +39,7 @@ const PATCH: &str = "fixes.patch";
 pub fn risks_so_far(
     variant: &Variant,
     options: &AssessOptions,
-    setting: &Setting,
+    setting: &DrillSetting,
     accepted: &[AcceptedFinding],
 ) -> Vec<Risk> {
     risks_with(variant, Vec::new(), options, setting, accepted)
@@ -49,7 +49,7 @@ fn risks_with(
     variant: &Variant,
     of_change: Vec<Risk>,
     options: &AssessOptions,
-    setting: &Setting,
+    setting: &DrillSetting,
     accepted: &[AcceptedFinding],
 ) -> Vec<Risk> {
     let forecast = forecast(variant, options.slo);
@@ -73,7 +73,7 @@ pub struct Session<'s> {
     /// The saved assessments of this deployment, the oldest first.
     pub earlier: Vec<trend::Saved>,
     pub bench: Bench,
-    pub setting: Setting,
+    pub setting: DrillSetting,
     pub folder: PathBuf,
     /// As `--server` takes it.
     pub server: String,
@@ -149,10 +149,10 @@ impl Session<'_> {
         }
         let not_run = current.not_run();
         let server = self.bench.laboratory.server();
-        let mut undecided = doubts::undecided(&current, &not_run);
-        undecided.extend(differences::doubt(&differences));
-        undecided.extend(doubts::unmeasured(&current, &risks));
-        undecided.extend(violations::doubts(&current.violations, &risks));
+        let mut undecided = uncertainties::undecided(&current, &not_run);
+        undecided.extend(differences::uncertainty_of(&differences));
+        undecided.extend(uncertainties::unmeasured(&current, &risks));
+        undecided.extend(violations::uncertainties_of(&current.violations, &risks));
         undecided.extend(other_server(&deployment.facts, server, options.server.is_some()));
         undecided.extend(statements.undecided);
         let facts = deployment.facts.sheet();
@@ -210,7 +210,7 @@ impl Session<'_> {
 
     fn variant_in(
         &self,
-        setting: &Setting,
+        setting: &DrillSetting,
         label: Option<&'static str>,
         deployment: Deployment,
     ) -> Result<Variant> {
@@ -235,7 +235,7 @@ impl Session<'_> {
     fn measure_takeover(&self, current: &Variant) -> Result<()> {
         let mut runs = Vec::new();
         for (trial, label) in self.sizes.iter().zip([None, Some("smaller store"), Some("smallest store")]) {
-            let setting = Setting { takeover: Some(*trial), ..self.setting.clone() };
+            let setting = DrillSetting { takeover: Some(*trial), ..self.setting.clone() };
             let mut sized = self.variant_in(&setting, label, current.deployment.clone())?;
             sized.violations = current.violations.clone();
             self.bench.run(&format!("a takeover with {}", trial.fill.words()), [(&sized, Event::Takeover)]);
@@ -328,7 +328,7 @@ impl Session<'_> {
         ))
     }
 
-    pub fn publish(&self, assessment: &mut Assessment, deployment: &Place) -> Result<()> {
+    pub fn publish(&self, assessment: &mut Assessment, deployment: &SourceLocation) -> Result<()> {
         if let Some(before) = self.earlier.last() {
             assessment.since = Some(trend::Saved::of(assessment)?.since(before));
         }

@@ -6,7 +6,7 @@ use vaultquake_driver::error::CommandError;
 use vaultquake_driver::laboratory::Laboratory;
 use vaultquake_driver::options::{AssessOptions, DEFAULT_SERVER, ServerChoice};
 use vaultquake_driver::progress_output::Console;
-use vaultquake_intake::{Fact, Facts, Place};
+use vaultquake_intake::{Fact, Facts, SourceLocation};
 use vaultquake_model::{Product, Server};
 
 pub use vaultquake_twin::{Equipment, runs};
@@ -55,15 +55,15 @@ pub fn open_laboratory(
 /// `--server` states the product and the version where the files do not show them.
 pub fn state_server(facts: &mut Facts, product: &str, version: Option<&str>) {
     let Some(product) = Product::from_name(product) else { return };
-    let place = Place { file: "--server".into(), line: 0 };
+    let location = SourceLocation { file: "--server".into(), line: 0 };
     if !facts.product.is_known() {
-        facts.product = Fact::Stated(product, place.clone());
+        facts.product = Fact::Stated(product, location.clone());
     }
     if let Some(version) = version
         && !facts.version.is_known()
         && facts.product.known() == Some(&product)
     {
-        facts.version = Fact::Stated(version.to_owned(), place);
+        facts.version = Fact::Stated(version.to_owned(), location);
     }
 }
 
@@ -91,11 +91,11 @@ mod tests {
     fn a_server_that_the_user_neither_runs_nor_chose_is_a_doubt() {
         let mut facts = Facts::default();
         state_server(&mut facts, "vault", Some("1.21"));
-        let doubts = |product: &str, version: &str, is_chosen| {
+        let uncertainties = |product: &str, version: &str, is_chosen| {
             other_server(&facts, &Server { product: product.into(), version: version.into() }, is_chosen)
                 .is_some()
         };
-        assert!(!doubts("vault", "1.21.4", false) && !doubts("vault", "2.0.1", true));
-        assert!(doubts("vault", "2.0.1", false) && doubts("openbao", "2.7.2", true));
+        assert!(!uncertainties("vault", "1.21.4", false) && !uncertainties("vault", "2.0.1", true));
+        assert!(uncertainties("vault", "2.0.1", false) && uncertainties("openbao", "2.7.2", true));
     }
 }

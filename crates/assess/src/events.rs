@@ -24,7 +24,7 @@ pub struct Description {
 }
 
 /// What an event does to the cluster.
-enum Effect {
+enum EventEffect {
     /// Only the leader is lost, and another node has to take over.
     Failover,
     /// The leader is lost together with other voters.
@@ -46,7 +46,7 @@ enum DrillKind {
 }
 
 pub fn describe(event: Event) -> Description {
-    use {DrillKind::*, Effect::*};
+    use {DrillKind::*, EventEffect::*};
     let (title, subject, per_month, lasts_s, effect, kind) = match event {
         Event::LeaderLost => ("Leader lost", "a lost leader", 1.0, None, Failover, Fault),
         Event::AllRestart => {

@@ -203,11 +203,11 @@ pub fn try_fixes(
         trials.fixes.push(TriedFix {
             risk: risk.id.clone(),
             change: fix.change.clone(),
-            place: fix.place.clone(),
+            location: fix.location.clone(),
             is_in_patch: trial.outcome == Outcome::Better,
             trial,
             withheld: None,
-            warning: current.deployment.operations.notes.edit_warning(&fix.place).map(str::to_owned),
+            warning: current.deployment.operations.notes.edit_warning(&fix.location).map(str::to_owned),
         });
     }
     let edits_in_patch = |tried: &[TriedFix]| {
@@ -291,7 +291,7 @@ fn guard(
         let edits = [&passed[..], &fix.edits[..]].concat();
         let quicker = edited(label, &edits)?;
         let seen = compare_drills(bench, "trying a slow leader", [current, &*quicker], Event::GUARDS, 1);
-        tried.withheld = Event::GUARDS.into_iter().find_map(|event| doubt(event, &seen));
+        tried.withheld = Event::GUARDS.into_iter().find_map(|event| uncertainty_of(event, &seen));
         tried.is_in_patch = tried.withheld.is_none();
         if tried.is_in_patch {
             passed = edits;
@@ -302,7 +302,7 @@ fn guard(
 }
 
 /// Why the runs do not clear a fix of making this event worse.
-fn doubt(event: Event, comparisons: &[Comparison]) -> Option<String> {
+fn uncertainty_of(event: Event, comparisons: &[Comparison]) -> Option<String> {
     let subject = describe(event).subject;
     let mut of_event =
         comparisons.iter().filter(|seen| seen.event == event && seen.metric != Metric::Unpaged).peekable();
@@ -311,7 +311,7 @@ fn doubt(event: Event, comparisons: &[Comparison]) -> Option<String> {
     }
     let worse = of_event.find(|seen| seen.looks_worse())?;
     let makes = if worse.outcome == Outcome::Worse { "makes" } else { "may make" };
-    Some(format!("it {makes} {subject} worse: {}", worse.in_words()))
+    Some(format!("it {makes} {subject} worse: {}", worse.describe()))
 }
 
 /// Why a fix that helped stays out of the patch.
@@ -327,12 +327,12 @@ fn objection(kind: &FixKind, side_effects: &[Comparison], patched: &Variant) -> 
     if let Some(worse) =
         side_effects.iter().find(|effect| effect.outcome == Outcome::Worse && can_cause(&effect.metric))
     {
-        return Some(format!("it makes {} worse: {}", describe(worse.event).subject, worse.in_words()));
+        return Some(format!("it makes {} worse: {}", describe(worse.event).subject, worse.describe()));
     }
     let mut feared = [Event::SlowLink, Event::LeaderLost]
         .into_iter()
         .filter(|event| changes_timing && patched.plan.drill(*event).is_some());
-    feared.find_map(|event| doubt(event, side_effects))
+    feared.find_map(|event| uncertainty_of(event, side_effects))
 }
 
 #[cfg(test)]

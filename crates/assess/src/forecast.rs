@@ -42,7 +42,7 @@ impl Blocker {
         }
     }
 
-    fn in_words(&self) -> String {
+    fn describe(&self) -> String {
         match self {
             Self::Cluster => "no node takes over".to_owned(),
             Self::Breakdown(_) => "a server breaks down".to_owned(),
@@ -83,12 +83,12 @@ pub fn blockers(event: Event, readings: &[DrillResult], deployment: &Deployment)
 
 fn blockers_of_run(reading: &DrillResult, deployment: &Deployment) -> Vec<(Blocker, f64)> {
     let mut blockers = Vec::new();
-    if let Some(words) = &reading.breakdown {
-        blockers.push((Blocker::Breakdown(words.clone()), reading.lasting_share()));
+    if let Some(breakdown) = &reading.breakdown {
+        blockers.push((Blocker::Breakdown(breakdown.clone()), reading.lasting_share()));
     } else if reading.direct.lasting_share > 0.0 {
         blockers.push((Blocker::Cluster, reading.direct.lasting_share));
-    } else if reading.entrance.lasting_share > 0.0 {
-        blockers.push((Blocker::Balancer, reading.entrance.lasting_share));
+    } else if reading.ingress.lasting_share > 0.0 {
+        blockers.push((Blocker::Balancer, reading.ingress.lasting_share));
     }
     let is_served = blockers.is_empty();
     for client in &reading.clients {
@@ -198,7 +198,7 @@ fn event_cost(drill: &Drill, variant: &Variant, budget: ErrorBudget) -> Option<E
         needs_person: if blockers.is_empty() {
             None
         } else {
-            Some(crate::words::listed(blockers.iter().map(|(blocker, _)| blocker.in_words()), "and"))
+            Some(crate::words::listed(blockers.iter().map(|(blocker, _)| blocker.describe()), "and"))
         },
         outage_s,
         budget_bears: budget.allows(outage_s),

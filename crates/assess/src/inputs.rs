@@ -1,7 +1,7 @@
 //! Reads one deployment of the user's files, and says what the files that it lacks would add.
 
 use std::path::PathBuf;
-use vaultquake_intake::{Deployment, Edit, Placed, Promises, UnreadFile};
+use vaultquake_intake::{Deployment, Edit, Located, Promises, UnreadFile};
 use vaultquake_model::error::Result;
 
 pub use vaultquake_twin::files::{choose, command_for_sheet, refusal};
@@ -20,13 +20,13 @@ pub fn edited(original: &Deployment, paths: &[PathBuf], edits: &[Edit]) -> Resul
 /// The snapshot, the keys and the audit logs that `vaultquake.yaml` names count before those that lie among
 /// the files.
 pub fn add_named_data(deployment: &mut Deployment) {
-    let mut existing = |named: &[Placed<PathBuf>]| {
+    let mut existing = |named: &[Located<PathBuf>]| {
         let (found, missing): (Vec<_>, Vec<_>) = named.iter().partition(|file| file.value.exists());
-        deployment.unread.extend(missing.iter().map(|Placed { place, .. }| UnreadFile {
-            path: place.file.clone(),
-            why: format!(
+        deployment.unread.extend(missing.iter().map(|Located { location, .. }| UnreadFile {
+            path: location.file.clone(),
+            reason: format!(
                 "line {} names a file that is not on this machine; add it, or remove that line",
-                place.line
+                location.line
             ),
         }));
         Some(found.iter().map(|file| file.value.clone()).collect::<Vec<_>>())

@@ -15,7 +15,6 @@ mod command;
 mod comparison;
 mod conclusion;
 mod differences;
-mod doubts;
 mod drilling;
 mod equipment;
 mod events;
@@ -23,6 +22,7 @@ mod experiments;
 mod forecast;
 mod inputs;
 mod logged_growth;
+mod uncertainties;
 
 mod page;
 mod plan;

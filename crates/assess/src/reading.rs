@@ -19,7 +19,7 @@ pub struct DrillResult {
     /// For a client that always finds the leader.
     pub direct: Disruption,
     /// Through the balancer. Without one, the same as `direct`.
-    pub entrance: Disruption,
+    pub ingress: Disruption,
     pub clients: Vec<ClientResult>,
     pub lost_writes: u64,
     /// Whether acknowledged requests are in no audit file.
@@ -54,7 +54,7 @@ pub struct ClientResult {
 /// A run that says nothing about the deployment.
 #[derive(Debug)]
 pub struct Unusable {
-    pub why: String,
+    pub reason: String,
     pub remedy: Remedy,
 }
 
@@ -95,13 +95,16 @@ impl DrillResult {
     ) -> Result<Self, Unusable> {
         let result = &run.result;
         let texts = |causes: &'static [Cause]| {
-            run.doubts.iter().filter(|doubt| causes.contains(&doubt.cause)).map(|doubt| doubt.text.clone())
+            run.uncertainties
+                .iter()
+                .filter(|uncertainty| causes.contains(&uncertainty.cause))
+                .map(|uncertainty| uncertainty.text.clone())
         };
         let breakdown = breakdown(result);
         // A server that breaks down also keeps its fault from being healed.
-        let doubt =
+        let uncertainty =
             texts(&[Cause::Harness]).chain(texts(&[Cause::Course]).filter(|_| breakdown.is_none())).next();
-        let overload = run.overload.as_ref().map(|why| format!("the machine was overloaded: {why}"));
+        let overload = run.overload.as_ref().map(|reason| format!("the machine was overloaded: {reason}"));
         let writes = result.invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name());
         let breakdown = breakdown.or(texts(&[Cause::Recovery]).next().filter(|_| !has_recovered(result)));
         let unchecked = writes.filter(|row| row.verdict == Verdict::Inconclusive && breakdown.is_none());
@@ -111,18 +114,18 @@ impl DrillResult {
             drill.event == Event::LogRotated && row.verdict == Verdict::Inconclusive && breakdown.is_none()
         });
         let unsearched = unsearched.map(|row| format!("the audit files could not be searched: {}", row.note));
-        if let Some(why) = overload.or(doubt).or(unchecked).or(unsearched) {
+        if let Some(reason) = overload.or(uncertainty).or(unchecked).or(unsearched) {
             let remedy = if run.overload.is_some() { Remedy::FewerRuns } else { Remedy::AnotherRun };
-            return Err(Unusable { why, remedy });
+            return Err(Unusable { reason, remedy });
         }
         let meter = meter(run, drill);
         let unmeasured = |what: &str| Unusable {
-            why: format!("the run did not measure {what}"),
+            reason: format!("the run did not measure {what}"),
             remedy: Remedy::AnotherRun,
         };
         let direct = meter.route("leader").ok_or_else(|| unmeasured("the leader"))?;
         let has_route = drill.event != Event::Rollout && !describe(drill.event).is_without_files;
-        let entrance = if plan.has_entrance && has_route {
+        let entrance = if plan.has_ingress && has_route {
             meter.route(&format!("service:{BALANCER}"))
         } else {
             Some(direct)
@@ -131,8 +134,8 @@ impl DrillResult {
             && direct.seconds < PAUSE_MIN_MS / 1e3
             && result.failovers.is_empty()
         {
-            let why = "the leader needed no more room while its disk was full".to_owned();
-            return Err(Unusable { why, remedy: Remedy::AnotherRun });
+            let reason = "the leader needed no more room while its disk was full".to_owned();
+            return Err(Unusable { reason, remedy: Remedy::AnotherRun });
         }
         let clients = plan
             .clients
@@ -158,7 +161,7 @@ impl DrillResult {
         Ok(Self {
             run: PathBuf::from_iter(["runs".as_ref(), run.folder.file_name().unwrap_or_default()]),
             direct,
-            entrance: entrance.ok_or_else(|| unmeasured("the balancer"))?,
+            ingress: entrance.ok_or_else(|| unmeasured("the balancer"))?,
             clients,
             lost_writes: lost.max(u64::from(is_lossy)),
             has_lost_store,
@@ -183,7 +186,7 @@ impl DrillResult {
     /// time.
     fn routes(&self) -> impl Iterator<Item = Disruption> {
         let working = self.clients.iter().filter(|client| client.failure.is_none());
-        working.map(|client| client.disruption).chain([self.entrance])
+        working.map(|client| client.disruption).chain([self.ingress])
     }
 
     pub fn outage_s(&self) -> f64 {
@@ -200,7 +203,7 @@ impl DrillResult {
         Some(match metric {
             Metric::Outage => self.outage_s(),
             Metric::Failover => self.direct.seconds,
-            Metric::BalancerDelay => (self.entrance.seconds - self.direct.seconds).max(0.0),
+            Metric::BalancerDelay => (self.ingress.seconds - self.direct.seconds).max(0.0),
             Metric::NeedsPerson => counted(self.lasting_share() > 0.0 || self.breakdown.is_some()),
             Metric::ClientDown(id) => counted(self.client(id)?.failure.is_some()),
             Metric::Staleness(id) => self.client(id)?.staleness_s?,

@@ -46,11 +46,11 @@ pub fn judge(old: &Variant, new: &Variant) -> Rollout {
         [cause, ..] => {
             let what = "The new files cannot be rolled out over a cluster that has run with the old ones.";
             let harm = if readings[0].lost_writes > 0 { Harm::LosesData } else { Harm::DoesNotStart };
-            let place = new.deployment.server.configurations[0].first().map(|source| source.place(1));
+            let location = new.deployment.server.configurations[0].first().map(|source| source.location(1));
             Rollout::Harmful(Box::new(Risk {
                 causes: vec![format!("{}.", capitalised(cause.trim_end_matches('.')))],
                 evidence: readings.iter().map(|reading| reading.run.join("report.html")).collect(),
-                ..Risk::new(Code::RolloutFails, harm, what.to_owned()).at(place)
+                ..Risk::new(Code::RolloutFails, harm, what.to_owned()).at(location)
             }))
         }
     }

@@ -35,7 +35,7 @@ pub fn not_tested(variant: &Variant, not_run: &[NotRun], server: &Server, has_re
     } else {
         parts.extend(missed.iter().map(|drill| describe(drill.event).subject.to_owned()));
     }
-    let has_route = variant.plan.has_entrance || facts.route.known() == Some(&Route::Direct);
+    let has_route = variant.plan.has_ingress || facts.route.known() == Some(&Route::Direct);
     let has_alerts = variant.all_readings().any(|run| run.paged.is_some());
     let of_zone = match deployment.facts.nodes_in_largest_zone() {
         Some(1) => Event::LeaderLost,

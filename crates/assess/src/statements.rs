@@ -173,7 +173,7 @@ impl Statements {
         let loss = format!("up to {} of writes{count} would be lost", duration(interval_s));
         if let Some(rpo) = rpo.filter(|rpo| interval_s > *rpo) {
             let what = format!("After a restore, {loss}. You promise an RPO of {}.", duration(rpo));
-            let risk = Risk::new(Code::RpoMissed, Harm::BreaksPromise, what).at(backup.place().cloned());
+            let risk = Risk::new(Code::RpoMissed, Harm::BreaksPromise, what).at(backup.location().cloned());
             self.risks.push(risk.advising(&format!(
                 "Make a backup more often than every {}, and keep it off the nodes.",
                 duration(rpo)

@@ -1,7 +1,7 @@
 //! Deployments and readings for tests.
 
 use crate::equipment::Equipment;
-use crate::plan::{Setting, Timing};
+use crate::plan::{DrillSetting, Timing};
 use crate::reading::{Disruption, DrillResult};
 use crate::sizes::{Capacity, trials};
 use crate::variant::Variant;
@@ -67,8 +67,13 @@ pub fn equipped() -> Equipment {
     }
 }
 
-pub fn setting(deployment: &vaultquake_intake::Deployment) -> Setting {
-    Setting { equipment: equipped(), timing: Timing::longest([deployment]), traffic: None, takeover: None }
+pub fn setting(deployment: &vaultquake_intake::Deployment) -> DrillSetting {
+    DrillSetting {
+        equipment: equipped(),
+        timing: Timing::longest([deployment]),
+        traffic: None,
+        takeover: None,
+    }
 }
 
 pub fn variant(files: &[(&str, &str)]) -> Variant {
@@ -79,7 +84,7 @@ pub fn variant_on(equipment: Equipment, files: &[(&str, &str)]) -> Variant {
     let folder = tempfile::tempdir().unwrap();
     files.iter().for_each(|(name, text)| std::fs::write(folder.path().join(name), text).unwrap());
     let (deployment, _) = crate::inputs::read(&[folder.path().to_owned()], None, &[]).unwrap();
-    let setting = Setting { equipment, ..setting(&deployment) };
+    let setting = DrillSetting { equipment, ..setting(&deployment) };
     Variant::new(None, deployment, &setting, "drills".into())
 }
 
@@ -93,7 +98,7 @@ pub fn accepting(keys: &str) -> Vec<AcceptedFinding> {
 /// A run whose outage ended by itself.
 pub fn outage(seconds: f64) -> DrillResult {
     let disruption = Disruption { seconds, lasting_share: 0.0 };
-    DrillResult { run: "runs/a".into(), direct: disruption, entrance: disruption, ..DrillResult::default() }
+    DrillResult { run: "runs/a".into(), direct: disruption, ingress: disruption, ..DrillResult::default() }
 }
 
 /// The record of a sound cluster, just collected, with one replacement in its text.
@@ -117,6 +122,6 @@ pub fn running(record: Record) -> Variant {
         .deployments
         .remove(0);
     let capacity = Capacity::of_this_machine(std::time::Duration::MAX, folder.path(), true);
-    let setting = Setting { takeover: trials(&record.size, &capacity).pop(), ..setting(&deployment) };
+    let setting = DrillSetting { takeover: trials(&record.size, &capacity).pop(), ..setting(&deployment) };
     Variant::new(None, deployment, &setting, "drills".into())
 }

@@ -2,7 +2,7 @@
 
 use crate::assessment::{Metric, NotRun, Paged, Takeover};
 use crate::events::describe;
-use crate::plan::{Plan, Setting};
+use crate::plan::{DrillSetting, Plan};
 use crate::reading::DrillResult;
 use crate::violations::Violations;
 use std::collections::{BTreeMap, BTreeSet};
@@ -50,7 +50,7 @@ impl Variant {
     pub fn new(
         label: Option<&'static str>,
         deployment: Deployment,
-        setting: &Setting,
+        setting: &DrillSetting,
         folder: PathBuf,
     ) -> Self {
         Self {
@@ -170,7 +170,7 @@ impl Variant {
             _ => self.readings(*event).is_empty(),
         });
         let without_reading =
-            unread.map(|event| NotRun { event, is_needed: true, why: self.why_not_run(event) });
+            unread.map(|event| NotRun { event, is_needed: true, reason: self.why_not_run(event) });
         without_reading.chain(self.plan.not_run.iter().cloned()).collect()
     }
 }

@@ -28,7 +28,7 @@ struct DrillViolation {
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 enum Files {
     #[default]
-    Own,
+    UserSupplied,
     /// A fix that is tried may itself be the cause.
     WithFix,
 }
@@ -76,7 +76,7 @@ impl DrillViolation {
     }
 
     fn is_established(&self) -> bool {
-        self.verdict() == Verdict::Fail && self.files == Files::Own
+        self.verdict() == Verdict::Fail && self.files == Files::UserSupplied
     }
 
     fn is_in(&self, row: InvariantId) -> bool {
@@ -113,7 +113,7 @@ impl DrillViolation {
         format!("{}:{}", Code::SafetyViolation.name(), self.seen.row)
     }
 
-    fn in_words(&self) -> String {
+    fn describe(&self) -> String {
         let summary = self.seen.violation.summary.trim_end_matches('.');
         format!(
             "In the drill of {}, `{}` was violated: {summary}.",
@@ -126,7 +126,7 @@ impl DrillViolation {
         Risk {
             id: self.risk_id(),
             object: Some(Subject { kind: "row", name: self.seen.row.clone() }),
-            ..Risk::new(Code::SafetyViolation, Harm::BreaksPromise, self.in_words())
+            ..Risk::new(Code::SafetyViolation, Harm::BreaksPromise, self.describe())
         }
     }
 }
@@ -155,7 +155,7 @@ pub fn add_to_risks(risks: &mut Vec<Risk>, violations: &Violations) {
 
 /// The violations that no risk stands for: a server that was down in few runs, or what only the trial of a
 /// fix has shown.
-pub fn doubts(violations: &Violations, risks: &[Risk]) -> Vec<String> {
+pub fn uncertainties_of(violations: &Violations, risks: &[Risk]) -> Vec<String> {
     let mut open = violations.list();
     open.retain(|it| {
         it.verdict() != Verdict::Pass
@@ -165,7 +165,7 @@ pub fn doubts(violations: &Violations, risks: &[Risk]) -> Vec<String> {
     open.dedup_by(|a, b| (a.event, &a.seen.row) == (b.event, &b.seen.row));
     let sentence = |violation: &DrillViolation| {
         let files = if violation.files == Files::WithFix { " That run tried a fix." } else { "" };
-        format!("{}{files} See {}, and assess again.", violation.in_words(), violation.page.display())
+        format!("{}{files} See {}, and assess again.", violation.describe(), violation.page.display())
     };
     open.iter().map(sentence).collect()
 }

@@ -32,13 +32,13 @@ impl Arrivals {
         }
     }
 
-    /// The earliest ones in their order. `places` has the final index of each request.
-    pub fn finish(mut self, places: &[u32]) -> Vec<Arrival> {
+    /// The earliest ones in their order. `new_indices` has the final index of each request.
+    pub fn finish(mut self, new_indices: &[u32]) -> Vec<Arrival> {
         self.found.sort_unstable();
         let first_us = self.found.first().map_or(0, |(us, _)| *us);
         let arrival = |(us, request): (i64, Option<u32>)| Arrival {
             at: Duration::from_micros(us.abs_diff(first_us)),
-            request: request.map(|index| places[index as usize]),
+            request: request.map(|index| new_indices[index as usize]),
         };
         self.found.into_iter().take(self.limit).map(arrival).collect()
     }

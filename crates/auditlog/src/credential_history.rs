@@ -2,7 +2,7 @@
 //! the credentials, not with the requests.
 
 use crate::entry_fields::{Auth, Entry};
-use crate::traffic_summary::{Identity, Operation, Outcome};
+use crate::traffic_summary::{Identity, LoggedOutcome, Operation};
 use foldhash::{HashMap, HashSet};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
@@ -159,7 +159,7 @@ impl CredentialHistory {
             let key = Fingerprint::new(token.name());
             let used = self.token(token);
             used.uses.add(time);
-            used.is_revoked |= path == "auth/token/revoke-self" && outcome == Outcome::Succeeded;
+            used.is_revoked |= path == "auth/token/revoke-self" && outcome == LoggedOutcome::Succeeded;
             let client = used.holder;
             let secret_id = used.secret_id;
             if let Some(secret_id) = secret_id.and_then(|key| self.secret_ids.get_mut(&key)) {
@@ -167,11 +167,11 @@ impl CredentialHistory {
             }
             (key, client)
         });
-        if outcome != Outcome::Denied && is_followed(entry, &path) {
+        if outcome != LoggedOutcome::Denied && is_followed(entry, &path) {
             let client = if entry.engine() != "kv" { sender.map(|(_, client)| client) } else { None };
             self.add_path(entry, &path, client, time);
         }
-        if outcome != Outcome::Succeeded {
+        if outcome != LoggedOutcome::Succeeded {
             return;
         }
         self.add_returned_token(entry, &path, time);
@@ -243,7 +243,7 @@ impl CredentialHistory {
 
     fn add_path(&mut self, entry: &Entry, path: &str, client: Option<Fingerprint>, time: Timestamp) {
         let used = self.paths.entry((entry.namespace() + path, client)).or_default();
-        if entry.outcome() == Outcome::Failed {
+        if entry.outcome() == LoggedOutcome::Failed {
             return;
         }
         used.succeeded.add(time);

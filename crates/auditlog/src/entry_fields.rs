@@ -1,7 +1,7 @@
 //! The fields of an audit entry that matter, and what they mean. All other fields are skipped without being
 //! copied.
 
-use crate::traffic_summary::{Identity, Operation, Outcome, is_login};
+use crate::traffic_summary::{Identity, LoggedOutcome, Operation, is_login};
 use crate::wrappers::parse_time;
 use serde::Deserialize;
 use serde_json::value::RawValue;
@@ -161,7 +161,7 @@ impl Entry<'_> {
     /// then forwards the request to the active node, which logs it again. The token store of a standby says
     /// only "invalid request", so its attempts remain, as failures.
     pub fn counts(&self) -> bool {
-        !(self.is_device_test() || FORWARDED.iter().any(|words| text(&self.error).contains(words)))
+        !(self.is_device_test() || FORWARDED.iter().any(|phrase| text(&self.error).contains(phrase)))
     }
 
     pub fn is_device_test(&self) -> bool {
@@ -300,22 +300,22 @@ impl Entry<'_> {
         seconds(self.request.wrap_ttl)
     }
 
-    pub fn outcome(&self) -> Outcome {
+    pub fn outcome(&self) -> LoggedOutcome {
         let error = text(&self.error);
         // Engines and logins say "permission denied" too, so the words count only where the ACL gave no
         // result.
         let is_denied = match self.auth.as_ref().and_then(|auth| auth.policy_results.as_ref()) {
             Some(results) => !results.allowed,
-            None => REFUSALS.iter().any(|words| error.contains(words)) && !self.is_login(),
+            None => REFUSALS.iter().any(|phrase| error.contains(phrase)) && !self.is_login(),
         };
         if is_denied {
-            Outcome::Denied
+            LoggedOutcome::Denied
         } else if !error.is_empty() || self.response.as_ref().and_then(|of| of.data).is_some_and(is_error) {
-            Outcome::Failed
+            LoggedOutcome::Failed
         } else if self.kind == Kind::Request {
-            Outcome::Unknown
+            LoggedOutcome::Unknown
         } else {
-            Outcome::Succeeded
+            LoggedOutcome::Succeeded
         }
     }
 

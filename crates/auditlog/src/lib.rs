@@ -17,10 +17,10 @@ mod error;
 mod line_counts;
 mod line_formats;
 mod line_splitter;
+mod observations;
 mod reader;
 mod request_body;
 mod request_counter;
-mod sightings;
 #[cfg(test)]
 mod testing;
 #[cfg(test)]
@@ -35,8 +35,8 @@ pub use credential_history::{
 };
 pub use error::{Cause, LogError};
 pub use line_counts::{LineCounts, LineKind};
+pub use observations::{Observation, Observations, ObservedToken};
 pub use reader::{check, read, read_credentials, read_sighted, read_timed};
-pub use sightings::{SightedToken, Sighting, Sightings};
 pub use traffic_summary::{
-    DISTINCT_MAX, ITEMS_MAX, Identity, IssuedTokens, Operation, Outcome, Request, Traffic, UNKNOWN,
+    DISTINCT_MAX, ITEMS_MAX, Identity, IssuedTokens, LoggedOutcome, Operation, Request, Traffic, UNKNOWN,
 };

@@ -8,8 +8,8 @@ use crate::error::{Cause, LogError};
 use crate::line_counts::LineKind;
 use crate::line_formats::Unwrapper;
 use crate::line_splitter::{self, LINE_MAX};
-use crate::request_counter::Tally;
-use crate::sightings::Sightings;
+use crate::observations::Observations;
+use crate::request_counter::RequestTally;
 use crate::traffic_summary::Traffic;
 use std::collections::{HashMap, HashSet};
 use std::fs;
@@ -29,7 +29,7 @@ pub fn read(
     known: &HashMap<String, String>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<Traffic, LogError> {
-    read_into(Tally::new(known, None), files, progress).map(|(traffic, _)| traffic)
+    read_into(RequestTally::new(known, None), files, progress).map(|(traffic, _)| traffic)
 }
 
 /// The same, with the time of each request that has one, in their order.
@@ -38,7 +38,7 @@ pub fn read_timed(
     known: &HashMap<String, String>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Traffic, Vec<Arrival>), LogError> {
-    read_into(Tally::new(known, Some(Arrivals::new(ARRIVALS_MAX))), files, progress)
+    read_into(RequestTally::new(known, Some(Arrivals::new(ARRIVALS_MAX))), files, progress)
 }
 
 /// The same, with the token and the address of each request.
@@ -46,10 +46,10 @@ pub fn read_sighted(
     files: &[PathBuf],
     known: &HashMap<String, String>,
     progress: &mut dyn FnMut(u64, u64),
-) -> Result<(Traffic, Sightings), LogError> {
-    let mut sightings = Sightings::default();
-    let mut tally = Tally::new(known, None);
-    tally.sightings = Some(&mut sightings);
+) -> Result<(Traffic, Observations), LogError> {
+    let mut sightings = Observations::default();
+    let mut tally = RequestTally::new(known, None);
+    tally.observations = Some(&mut sightings);
     let (traffic, _) = read_into(tally, files, progress)?;
     Ok((traffic, sightings))
 }
@@ -61,7 +61,7 @@ pub fn read_credentials(
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Traffic, CredentialHistory), LogError> {
     let mut history = CredentialHistory::default();
-    let mut tally = Tally::new(known, None);
+    let mut tally = RequestTally::new(known, None);
     tally.history = Some(&mut history);
     // Pauses are measured in the order of reading, and the names of rotated files count backwards.
     let mut files = files.to_vec();
@@ -83,7 +83,7 @@ fn first_time(file: &Path) -> Option<jiff::Timestamp> {
 }
 
 fn read_into(
-    mut tally: Tally,
+    mut tally: RequestTally,
     files: &[PathBuf],
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Traffic, Vec<Arrival>), LogError> {
@@ -108,7 +108,12 @@ fn read_into(
 
 /// Only the end of a file shows that it has no responses. It is then read again, for the second half of its
 /// progress.
-fn read_file(file: &Path, length: u64, tally: &mut Tally, report: &mut dyn FnMut(u64)) -> Result<(), Cause> {
+fn read_file(
+    file: &Path,
+    length: u64,
+    tally: &mut RequestTally,
+    report: &mut dyn FnMut(u64),
+) -> Result<(), Cause> {
     for kind in [Kind::Response, Kind::Request] {
         let gauge = Gauge::default();
         let mut found = Unwrapper::new(file);

@@ -5,8 +5,8 @@ use crate::arrivals::{Arrival, Arrivals};
 use crate::credential_history::CredentialHistory;
 use crate::entry_fields::Entry;
 use crate::line_counts::{LineCounts, LineKind};
+use crate::observations::Observations;
 use crate::request_body::{Keeper, push_shape, push_text};
-use crate::sightings::Sightings;
 use crate::traffic_summary::{DISTINCT_MAX, Identity, IssuedTokens, Request, Traffic};
 use jiff::Timestamp;
 use std::cmp::Reverse;
@@ -17,9 +17,9 @@ const KEPT_MAX: usize = 256 << 20;
 /// The memory for one request, so that a few giant paths cannot use up that of all.
 const REQUEST_MAX: usize = 512 << 10;
 
-pub(crate) struct Tally<'a> {
+pub(crate) struct RequestTally<'a> {
     pub traffic: Traffic,
-    pub sightings: Option<&'a mut Sightings>,
+    pub observations: Option<&'a mut Observations>,
     /// Takes the requests, which are then not kept.
     pub history: Option<&'a mut CredentialHistory>,
     keeper: Keeper<'a>,
@@ -36,11 +36,11 @@ pub(crate) struct Tally<'a> {
     issued: foldhash::HashMap<(usize, bool), (u64, u64)>,
 }
 
-impl<'a> Tally<'a> {
+impl<'a> RequestTally<'a> {
     pub fn new(known: &'a HashMap<String, String>, arrivals: Option<Arrivals>) -> Self {
-        Tally {
+        RequestTally {
             traffic: Traffic::default(),
-            sightings: None,
+            observations: None,
             history: None,
             keeper: Keeper::new(known),
             identities: Default::default(),
@@ -65,7 +65,7 @@ impl<'a> Tally<'a> {
             return history.add(entry);
         }
         let index = self.keep(entry);
-        self.sightings.iter_mut().for_each(|sightings| sightings.add(entry, index));
+        self.observations.iter_mut().for_each(|sightings| sightings.add(entry, index));
         self.traffic.over_limit += u64::from(index.is_none());
         if let Some((index, (ttl_s, is_batch))) = index.zip(entry.issued_token()) {
             let (sum_s, times) = self.issued.entry((index, is_batch)).or_default();
@@ -151,12 +151,12 @@ impl<'a> Tally<'a> {
         let requests = &self.traffic.requests;
         let mut order: Vec<usize> = (0..requests.len()).collect();
         order.sort_by_key(|&index| Reverse(requests[index].times));
-        let mut places = vec![0; order.len()];
-        order.into_iter().zip(0..).for_each(|(index, place)| places[index] = place);
-        self.sightings.iter_mut().for_each(|sightings| sightings.finish(&places));
-        let arrivals = self.arrivals.map(|arrivals| arrivals.finish(&places));
+        let mut new_indices = vec![0; order.len()];
+        order.into_iter().zip(0..).for_each(|(index, position)| new_indices[index] = position);
+        self.observations.iter_mut().for_each(|sightings| sightings.finish(&new_indices));
+        let arrivals = self.arrivals.map(|arrivals| arrivals.finish(&new_indices));
         let issued = self.issued.into_iter().map(|((index, is_batch), (sum_s, times))| IssuedTokens {
-            request: places[index] as usize,
+            request: new_indices[index] as usize,
             ttl_s: sum_s / times,
             is_batch,
             times,

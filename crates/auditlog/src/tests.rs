@@ -3,8 +3,8 @@
 use crate::line_splitter::LINE_MAX;
 use crate::testing::{ENCODINGS, WRAPPINGS, at, entry, gzip, refusal, traffic, with_data};
 use crate::{
-    Cause, DISTINCT_MAX, Identity, IssuedTokens, LineKind, Operation, Outcome, Request, Traffic, UNKNOWN,
-    check, read,
+    Cause, DISTINCT_MAX, Identity, IssuedTokens, LineKind, LoggedOutcome, Operation, Request, Traffic,
+    UNKNOWN, check, read,
 };
 use proptest::prelude::*;
 use proptest::test_runner::RngSeed;
@@ -78,23 +78,27 @@ fn outcomes() {
     let login = ("/request/path", json!("auth/kubernetes/login"));
     let answer = |data| ("/response", json!({"data": data}));
     let cases = [
-        (vec![], Some(0), Outcome::Succeeded),
-        (vec![denied.clone(), ("/auth/policy_results/allowed", json!(false))], Some(0), Outcome::Denied),
-        (vec![denied.clone(), ("/auth/policy_results", Value::Null)], Some(0), Outcome::Denied),
-        (vec![denied.clone(), nobody.clone()], None, Outcome::Denied),
-        (vec![denied.clone()], Some(0), Outcome::Failed),
-        (vec![denied, nobody, login.clone()], None, Outcome::Failed),
-        (vec![login.clone(), ("/auth/policy_results", Value::Null)], Some(0), Outcome::Succeeded),
-        (vec![login, ("/type", json!("request"))], None, Outcome::Unknown),
-        (vec![("/error", json!("unknown role: readonly"))], Some(0), Outcome::Failed),
-        (vec![answer(json!({"error": "hmac-sha256:02"}))], Some(0), Outcome::Failed),
+        (vec![], Some(0), LoggedOutcome::Succeeded),
+        (
+            vec![denied.clone(), ("/auth/policy_results/allowed", json!(false))],
+            Some(0),
+            LoggedOutcome::Denied,
+        ),
+        (vec![denied.clone(), ("/auth/policy_results", Value::Null)], Some(0), LoggedOutcome::Denied),
+        (vec![denied.clone(), nobody.clone()], None, LoggedOutcome::Denied),
+        (vec![denied.clone()], Some(0), LoggedOutcome::Failed),
+        (vec![denied, nobody, login.clone()], None, LoggedOutcome::Failed),
+        (vec![login.clone(), ("/auth/policy_results", Value::Null)], Some(0), LoggedOutcome::Succeeded),
+        (vec![login, ("/type", json!("request"))], None, LoggedOutcome::Unknown),
+        (vec![("/error", json!("unknown role: readonly"))], Some(0), LoggedOutcome::Failed),
+        (vec![answer(json!({"error": "hmac-sha256:02"}))], Some(0), LoggedOutcome::Failed),
         (
             vec![answer(json!({"error": "hmac-sha256:02", "warning": "hmac-sha256:03"}))],
             Some(0),
-            Outcome::Succeeded,
+            LoggedOutcome::Succeeded,
         ),
-        (vec![answer(json!({"http_status_code": 404}))], Some(0), Outcome::Succeeded),
-        (vec![answer(json!({"http_status_code": 400}))], Some(0), Outcome::Failed),
+        (vec![answer(json!({"http_status_code": 404}))], Some(0), LoggedOutcome::Succeeded),
+        (vec![answer(json!({"http_status_code": 400}))], Some(0), LoggedOutcome::Failed),
     ];
     for (changes, identity, outcome) in cases {
         let request = only(&changes);
@@ -106,7 +110,7 @@ fn outcomes() {
 fn requests_count_only_in_a_file_without_responses() {
     let found = traffic([asked(), "text\n".into(), asked()].concat());
     assert_eq!((counts(&found), found.other_lines), (vec![("kv/a", 2)], 1));
-    assert_eq!(found.requests[0].outcome, Outcome::Unknown);
+    assert_eq!(found.requests[0].outcome, LoggedOutcome::Unknown);
 }
 
 #[test]

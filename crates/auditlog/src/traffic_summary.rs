@@ -26,7 +26,7 @@ pub enum Operation {
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub enum Outcome {
+pub enum LoggedOutcome {
     /// Also a read that found nothing, which servers log without an error.
     Succeeded,
     /// The ACL or the token refused it.
@@ -65,7 +65,7 @@ pub struct Request {
     pub longest_array: usize,
     /// In seconds, as set by the first such request; 0 without wrapping.
     pub wrap_ttl: u64,
-    pub outcome: Outcome,
+    pub outcome: LoggedOutcome,
     pub times: u64,
 }
 

@@ -28,7 +28,7 @@ pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
         // one.
         let of_object =
             || finding.object.as_ref().map_or("cluster".into(), |it| Path::new(it.kind).join(&it.name));
-        let (path, line) = finding.place.clone().unwrap_or_else(|| (of_object(), 1));
+        let (path, line) = finding.location.clone().unwrap_or_else(|| (of_object(), 1));
         let mut location = json!({
             "physicalLocation": { "artifactLocation": { "uri": uri(&path) }, "region": { "startLine": line.max(1) } },
         });
@@ -100,8 +100,8 @@ mod tests {
     #[test]
     fn a_result_names_its_rule_and_its_place_and_an_accepted_one_blocks_nothing() {
         let finding = |code, accepted| {
-            let place = Some(("./my values/ä#.yaml".into(), 0));
-            Finding { place, accepted, ..Finding::new(Severity::Error, code, "text".into()) }
+            let location = Some(("./my values/ä#.yaml".into(), 0));
+            Finding { location, accepted, ..Finding::new(Severity::Error, code, "text".into()) }
         };
         let log = log(
             &[finding(Code::Syntax, None), finding(Code::Quota, Some("known".into()))],
@@ -115,8 +115,8 @@ mod tests {
             [&results[1]["level"], &results[1]["suppressions"][0]["justification"]],
             ["note", "known"]
         );
-        let place = json!({ "artifactLocation": { "uri": "my%20values/%C3%A4%23.yaml" }, "region": { "startLine": 1 } });
-        assert_eq!(results[0]["locations"][0]["physicalLocation"], place);
+        let location = json!({ "artifactLocation": { "uri": "my%20values/%C3%A4%23.yaml" }, "region": { "startLine": 1 } });
+        assert_eq!(results[0]["locations"][0]["physicalLocation"], location);
         assert_eq!(run["invocations"][0]["executionSuccessful"], false);
     }
 }

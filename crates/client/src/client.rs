@@ -227,8 +227,8 @@ impl Client {
             let mut backoff = self.quota.as_deref().map(QuotaRefusals::backoff);
             loop {
                 if self.hang_limit.as_deref().is_some_and(HangLimit::is_reached) {
-                    let why = "the node hangs and was given up".to_owned();
-                    return Err(ClientError::NoAnswer { what: what.to_owned(), why });
+                    let reason = "the node hangs and was given up".to_owned();
+                    return Err(ClientError::NoAnswer { what: what.to_owned(), why: reason });
                 }
                 // A body that is streamed from a file cannot be sent again.
                 let again = request.try_clone();
@@ -254,7 +254,7 @@ impl Client {
         request: reqwest::RequestBuilder,
         what: &str,
     ) -> Result<(Response, Vec<u8>), ClientError> {
-        let no_answer = |why| ClientError::NoAnswer { what: what.to_owned(), why };
+        let no_answer = |reason| ClientError::NoAnswer { what: what.to_owned(), why: reason };
         let failed = |error: reqwest::Error| match &self.proxy {
             Some(proxy) => no_answer(format!("through {proxy}: {}", reason(&error))),
             None => no_answer(reason(&error)),

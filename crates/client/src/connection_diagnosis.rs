@@ -117,8 +117,8 @@ impl ConnectProblem {
                 );
                 format!("{node} requires a client certificate: set {settings}")
             }
-            ConnectProblem::OfTls(why) => format!(
-                "the TLS handshake with {node} at {url} failed ({why}): is this its API port, not its \
+            ConnectProblem::OfTls(reason) => format!(
+                "the TLS handshake with {node} at {url} failed ({reason}): is this its API port, not its \
                  cluster port?"
             ),
             ConnectProblem::Stranger => {
@@ -151,7 +151,7 @@ pub async fn diagnose(endpoint: &Endpoint) -> Option<ConnectProblem> {
     Some(match examine(endpoint).await.err()? {
         Cause::Common(problem) => problem,
         Cause::Proxy(_) => ConnectProblem::Silent,
-        Cause::Certificate(why) => ConnectProblem::OfTls(format!("its certificate {why}")),
+        Cause::Certificate(reason) => ConnectProblem::OfTls(format!("its certificate {reason}")),
     })
 }
 
@@ -166,23 +166,23 @@ pub async fn explain_unreachable_with(
     settings: TlsSettings<'_>,
 ) -> Option<String> {
     let url = &endpoint.url;
-    let of_proxy = |why: String| {
+    let of_proxy = |reason: String| {
         let way_around = endpoint.proxy().map_or("", |proxy| &proxy.way_around);
-        format!("{node} cannot be reached at {url}: {why}. To connect directly, {way_around}")
+        format!("{node} cannot be reached at {url}: {reason}. To connect directly, {way_around}")
     };
     Some(match (examine(endpoint).await.err()?, endpoint.proxy()) {
         (Cause::Common(ConnectProblem::Silent), Some(proxy)) => {
             of_proxy(format!("nothing responds through {proxy}"))
         }
         (Cause::Common(problem), _) => problem.in_words(node, url, settings),
-        (Cause::Proxy(why), _) => of_proxy(why),
-        (Cause::Certificate(why), _) => {
+        (Cause::Proxy(reason), _) => of_proxy(reason),
+        (Cause::Certificate(reason), _) => {
             let or_accept = |setting| format!(", or accept any server with {setting}");
             let other_way =
                 settings.pick(or_accept("`tls_skip_verify: true` in the attach file"), String::new(), |_| {
                     or_accept("VAULT_SKIP_VERIFY=true")
                 });
-            format!("{node}'s certificate {why}. Issue another one{other_way}")
+            format!("{node}'s certificate {reason}. Issue another one{other_way}")
         }
     })
 }
@@ -215,10 +215,10 @@ async fn examine(endpoint: &Endpoint) -> Result<(), Cause> {
     let problem = match tokio::time::timeout(WITHIN, asked).await {
         Ok(Ok(response)) if response.body["sealed"].is_boolean() => return Ok(()),
         // With TLS 1.3 the server reports this only after the handshake.
-        Ok(Err(ClientError::NoAnswer { why, .. })) if why.contains("CertificateRequired") => {
+        Ok(Err(ClientError::NoAnswer { why: reason, .. })) if reason.contains("CertificateRequired") => {
             ConnectProblem::WantsCertificate
         }
-        Ok(Err(ClientError::NoAnswer { why, .. })) if !is_direct => return Err(Cause::Proxy(why)),
+        Ok(Err(ClientError::NoAnswer { why: reason, .. })) if !is_direct => return Err(Cause::Proxy(reason)),
         _ if is_direct && endpoint.tls.is_none() && speaks_tls(endpoint).await => ConnectProblem::SpeaksHttps,
         Err(_) => ConnectProblem::Silent,
         Ok(_) => ConnectProblem::Stranger,
@@ -237,8 +237,10 @@ async fn shake_hands(endpoint: &Endpoint, tls: &TlsMaterial, name: ServerName<'s
         Err(_) => return Err(ConnectProblem::Silent.into()),
     };
     let problem = match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
-        Some(Error::InvalidCertificate(why)) => {
-            return Err(unusable(why).map_or_else(|| of_certificate(why, asked).into(), Cause::Certificate));
+        Some(Error::InvalidCertificate(reason)) => {
+            return Err(
+                unusable(reason).map_or_else(|| of_certificate(reason, asked).into(), Cause::Certificate)
+            );
         }
         Some(Error::InvalidMessage(InvalidMessage::InvalidContentType)) => ConnectProblem::SpeaksHttp,
         Some(Error::AlertReceived(AlertDescription::CertificateRequired)) => ConnectProblem::WantsCertificate,
@@ -248,8 +250,8 @@ async fn shake_hands(endpoint: &Endpoint, tls: &TlsMaterial, name: ServerName<'s
 }
 
 /// What no choice of CA and name can mend.
-fn unusable(why: &CertificateError) -> Option<&'static str> {
-    match why {
+fn unusable(reason: &CertificateError) -> Option<&'static str> {
+    match reason {
         CertificateError::UnsupportedSignatureAlgorithmContext { .. }
         | CertificateError::UnsupportedSignatureAlgorithmForPublicKeyContext { .. } => Some(
             "or its chain has a signature that Vaultquake cannot check, such as SHA-1, or SHA-512 by a key \
@@ -265,8 +267,8 @@ fn unusable(why: &CertificateError) -> Option<&'static str> {
     }
 }
 
-fn of_certificate(why: &CertificateError, asked: String) -> ConnectProblem {
-    match why {
+fn of_certificate(reason: &CertificateError, asked: String) -> ConnectProblem {
+    match reason {
         CertificateError::NotValidForNameContext { presented, .. } => {
             // The names look like `DnsName("vault.example.com")` and `IpAddress(10.0.0.1)`.
             let plain = |name: &String| {

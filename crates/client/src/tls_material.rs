@@ -47,7 +47,7 @@ pub(super) fn certificates(path: &Path) -> Result<Vec<CertificateDer<'static>>, 
 /// The file cannot be read, or contains no usable private key.
 pub(super) fn private_key(path: &Path) -> Result<PrivateKeyDer<'static>, InputError> {
     let bytes = read_bytes(path)?;
-    let none = |why: &str| InputError::new(path, why);
+    let none = |reason: &str| InputError::new(path, reason);
     if bytes.first() == Some(&DER) {
         return PrivateKeyDer::try_from(bytes)
             .map_err(|_| none("it is not a private key in PEM or DER format"));
@@ -113,7 +113,8 @@ pub enum TlsVersions {
 
 impl TlsMaterial {
     pub fn from_files(ca: &Path, client: Option<(&Path, &Path)>) -> Result<Self, EndpointError> {
-        let trusted = trusted(ca).map_err(|why| EndpointError::BadFile { what: "ca_cert", why })?;
+        let trusted =
+            trusted(ca).map_err(|reason| EndpointError::BadFile { what: "ca_cert", why: reason })?;
         Self::new(Some(trusted), client)
     }
 
@@ -123,7 +124,7 @@ impl TlsMaterial {
     }
 
     fn new(trusted: Option<Trusted>, client: Option<(&Path, &Path)>) -> Result<Self, EndpointError> {
-        let bad = |what| move |why| EndpointError::BadFile { what, why };
+        let bad = |what| move |reason| EndpointError::BadFile { what, why: reason };
         let identity = match client {
             None => None,
             Some((cert, key)) => {
@@ -223,15 +224,15 @@ mod tests {
         let folder = tempfile::tempdir().unwrap();
         let ca = RunCa::create(folder.path()).unwrap();
         let node = ca.issue("n1", Ipv4Addr::LOCALHOST.into()).unwrap();
-        let why = certificates(&node.key_file).unwrap_err().to_string();
-        assert!(why.contains("a private key but no certificate"), "{why}");
-        let why = private_key(&node.cert_file).unwrap_err().to_string();
-        assert!(why.contains("no private key"), "{why}");
+        let reason = certificates(&node.key_file).unwrap_err().to_string();
+        assert!(reason.contains("a private key but no certificate"), "{reason}");
+        let reason = private_key(&node.cert_file).unwrap_err().to_string();
+        assert!(reason.contains("no private key"), "{reason}");
         let path = folder.path().join("saved");
         fs::write(&path, [DER, 0x82, 1, 2]).unwrap();
         assert!(certificates(&path).is_err() && private_key(&path).is_err());
         fs::write(&path, "-----BEGIN CERTIFICATE-----\nhunter2").unwrap();
-        let why = certificates(&path).unwrap_err().to_string();
-        assert!(why.contains("damaged") && !why.contains("hunter2"), "{why}");
+        let reason = certificates(&path).unwrap_err().to_string();
+        assert!(reason.contains("damaged") && !reason.contains("hunter2"), "{reason}");
     }
 }

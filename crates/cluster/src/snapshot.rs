@@ -95,7 +95,7 @@ pub fn look_into(snapshot: impl Read) -> Result<SnapshotSeen, String> {
     }
     for (sum, name) in listed {
         match found.get(name) {
-            Some(own) if own == sum => {}
+            Some(computed) if computed == sum => {}
             Some(_) => return Err(broken(format!("the digest of {name} is not the one in its {SUMS}"))),
             None => return Err(broken(format!("{name} is missing"))),
         }

@@ -108,7 +108,7 @@ fn record([index, statuses, configs, hosts, metrics]: [Value; 5]) -> Result<Reco
     ];
     let unknown = |(what, _): (&str, bool)| Unknown {
         path: what.to_owned(),
-        why: "the bundle does not show that".to_owned(),
+        reason: "the bundle does not show that".to_owned(),
         can_be_known: true,
     };
     // The address may have a password.

@@ -66,11 +66,11 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     }
     let leader_name = running[0].name.clone();
     let reached = reach(reader, target, running, &health).await;
-    let own = reached.first().filter(|(node, _)| node.leads).map(|(_, source)| source);
-    let leader = own.unwrap_or(&entrance);
+    let leader_source = reached.first().filter(|(node, _)| node.leads).map(|(_, source)| source);
+    let leader = leader_source.unwrap_or(&entrance);
     let config = reader.read(leader, CONFIGURATION).await;
     let host = reader.read(leader, HOST).await;
-    let name = if own.is_some() || routing.standby == 0 {
+    let name = if leader_source.is_some() || routing.standby == 0 {
         Some(leader_name)
     } else {
         text(&host["host"]["hostname"])
@@ -171,7 +171,8 @@ async fn reach(
         // Each private address can cost a timeout.
         let is_hopeless = tried >= 2 && reached.is_empty();
         let endpoint = if is_hopeless { None } else { node.address.as_deref().and_then(target.endpoint_at) };
-        if let Some(endpoint) = endpoint.filter(|own| own.tls.is_some() || target.endpoint.tls.is_none())
+        if let Some(endpoint) =
+            endpoint.filter(|candidate| candidate.tls.is_some() || target.endpoint.tls.is_none())
             && health["cluster_id"].is_string()
             && reader.public(&endpoint, HEALTH).await["cluster_id"] == health["cluster_id"]
         {
@@ -234,7 +235,7 @@ mod tests {
     #[tokio::test]
     async fn a_voter_that_lags_for_a_moment_is_alive() {
         let mut is_healthy = false;
-        let own = Scripted::start(move |what, _| {
+        let scripted = Scripted::start(move |what, _| {
             let body = match what.trim_start_matches("GET ") {
                 members::AUTOPILOT => {
                     let healthy = std::mem::replace(&mut is_healthy, true);
@@ -244,8 +245,8 @@ mod tests {
             };
             Some((200, body))
         });
-        let own = own.await;
-        let target = Target { endpoint: own.endpoint.clone(), token: "a", endpoint_at: &|_| None };
+        let scripted = scripted.await;
+        let target = Target { endpoint: scripted.endpoint.clone(), token: "a", endpoint_at: &|_| None };
         assert_eq!(collect(&target).await.unwrap().0.members[0].is_alive, Some(true));
     }
 
@@ -259,14 +260,14 @@ mod tests {
         });
         let foreign = foreign.await;
         let url = foreign.endpoint.url.clone();
-        let own = Scripted::start(move |what, _| match what {
+        let scripted = Scripted::start(move |what, _| match what {
             "GET sys/health" => Some((200, json!({ "sealed": false, "cluster_id": "own" }))),
             "GET sys/leader" => Some((200, json!({ "leader_address": url }))),
             _ => Some((403, json!({}))),
         });
-        let own = own.await;
+        let scripted = scripted.await;
         let target = Target {
-            endpoint: own.endpoint.clone(),
+            endpoint: scripted.endpoint.clone(),
             token: "a",
             endpoint_at: &|url| Endpoint::new(url, None).ok(),
         };

@@ -93,10 +93,10 @@ impl Lists {
             .iter()
             .find(|server| server["address"] == cluster_address(node));
         let id = server.and_then(|server| text(&server["node_id"]));
-        id.or(self.own(node, "hostname")).or(text(&cluster_address(node).into())).unwrap_or_default()
+        id.or(self.this_node(node, "hostname")).or(text(&cluster_address(node).into())).unwrap_or_default()
     }
 
-    fn own(&self, node: &Value, field: &str) -> Option<String> {
+    fn this_node(&self, node: &Value, field: &str) -> Option<String> {
         let alike = items(&self.running["nodes"]).iter().filter(|other| other[field] == node[field]);
         if alike.count() == 1 { text(&node[field]) } else { None }
     }
@@ -107,7 +107,7 @@ impl Lists {
             .iter()
             .map(|node| RunningNode {
                 name: self.name(node),
-                address: self.own(node, "api_address"),
+                address: self.this_node(node, "api_address"),
                 leads: node["active_node"] == true,
             })
             .collect();

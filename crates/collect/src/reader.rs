@@ -118,7 +118,7 @@ impl<'r> Reader<'r> {
     }
 
     pub fn note(&mut self, path: &str, reason: &str, can_be_known: bool) {
-        let unknown = Unknown { path: path.to_owned(), why: reason.to_owned(), can_be_known };
+        let unknown = Unknown { path: path.to_owned(), reason: reason.to_owned(), can_be_known };
         if !self.unknown.contains(&unknown) {
             self.unknown.push(unknown);
         }

@@ -84,7 +84,7 @@ fn disk(disk: &Value) -> Option<Disk> {
 pub fn gauges<'m>(metrics: &'m Value, name: &'m str) -> impl Iterator<Item = &'m Value> {
     items(&metrics["Gauges"])
         .iter()
-        .filter(move |gauge| gauge["Name"].as_str().is_some_and(|own| own.ends_with(name)))
+        .filter(move |gauge| gauge["Name"].as_str().is_some_and(|gauge_name| gauge_name.ends_with(name)))
 }
 
 /// Only the leader's gauges count.

@@ -25,12 +25,12 @@ pub struct Unverified {
     pub line: usize,
     /// The name of the option or the stanza, as messages quote it.
     pub name: String,
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
 }
 
 /// Why a value is not verified.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Doubt {
+pub enum Uncertainty {
     Placeholder,
     Environment,
     Service,
@@ -40,7 +40,7 @@ pub enum Doubt {
     AfterRefusal,
 }
 
-impl Doubt {
+impl Uncertainty {
     pub fn reason(self) -> &'static str {
         match self {
             Self::Placeholder => "the value is a placeholder or a template",
@@ -55,12 +55,12 @@ impl Doubt {
 }
 
 #[derive(Clone, Copy)]
-pub struct Place<'c> {
+pub struct ConfigLocation<'c> {
     pub path: &'c Path,
     pub line: usize,
 }
 
-impl std::fmt::Display for Place<'_> {
+impl std::fmt::Display for ConfigLocation<'_> {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         write!(f, "{}:{}", self.path.display(), self.line)
     }
@@ -71,34 +71,46 @@ impl Checked {
         &mut self,
         severity: Severity,
         code: Code,
-        at: Place,
+        at: ConfigLocation,
         what: impl Into<String>,
         fix: impl Into<String>,
     ) -> &mut Finding {
         let index = self.findings.len();
-        let place = Some((at.path.to_owned(), at.line));
+        let location = Some((at.path.to_owned(), at.line));
         self.findings.push(Finding {
-            place,
+            location,
             fix: Fix::by_hand(fix),
             ..Finding::new(severity, code, what.into())
         });
         &mut self.findings[index]
     }
 
-    pub(crate) fn doubt(&mut self, at: Place, name: &str, doubt: Doubt) {
+    pub(crate) fn mark_uncertain(&mut self, at: ConfigLocation, name: &str, uncertainty: Uncertainty) {
         self.unverified.push(Unverified {
             file: at.path.to_owned(),
             line: at.line,
             name: quoted(name),
-            doubt,
+            uncertainty,
         });
     }
 
-    pub(crate) fn error(&mut self, code: Code, at: Place, what: impl Into<String>, fix: impl Into<String>) {
+    pub(crate) fn error(
+        &mut self,
+        code: Code,
+        at: ConfigLocation,
+        what: impl Into<String>,
+        fix: impl Into<String>,
+    ) {
         self.add(Severity::Error, code, at, what, fix);
     }
 
-    pub(crate) fn warn(&mut self, code: Code, at: Place, what: impl Into<String>, fix: impl Into<String>) {
+    pub(crate) fn warn(
+        &mut self,
+        code: Code,
+        at: ConfigLocation,
+        what: impl Into<String>,
+        fix: impl Into<String>,
+    ) {
         self.add(Severity::Warning, code, at, what, fix);
     }
 }

@@ -2,7 +2,7 @@
 
 use crate::code::Code;
 use crate::fix::{Change, Fix};
-use crate::place::Place;
+use crate::location::SourceLocation;
 use crate::{Event, Harm};
 use serde_json::{Value, json};
 use std::fmt;
@@ -49,12 +49,12 @@ pub struct Finding {
     pub severity: Severity,
     pub object: Option<Subject>,
     /// A file and a line, counted from 1. What is missing has the line of the block that lacks it.
-    pub place: Option<(PathBuf, usize)>,
+    pub location: Option<(PathBuf, usize)>,
     /// The option that is misplaced or set twice, if the servers know one of that name.
     pub option: Option<&'static str>,
     /// What will happen.
     pub what: String,
-    pub why: String,
+    pub reason: String,
     /// Where it was seen.
     pub seen: String,
     pub fix: Fix,
@@ -67,7 +67,7 @@ pub struct Finding {
     /// Ranks it in an assessment.
     pub harm: Harm,
     /// The other lines that have a part in it.
-    pub further_places: Vec<Place>,
+    pub further_locations: Vec<SourceLocation>,
     /// The event whose drill can show it. In an assessment, the drill's result then takes its place.
     pub shown_by: Option<Event>,
     /// The guesses on which it rests, as clauses that can follow "if". With any, it is only a question.
@@ -82,10 +82,10 @@ impl Finding {
             what,
             harm: if severity == Severity::Error { Harm::DoesNotStart } else { Harm::LessReserve },
             object: None,
-            place: None,
-            further_places: Vec::new(),
+            location: None,
+            further_locations: Vec::new(),
             option: None,
-            why: String::new(),
+            reason: String::new(),
             seen: String::new(),
             fix: Fix::default(),
             scenario: None,
@@ -107,10 +107,10 @@ impl Finding {
     }
 
     /// Replaces its places.
-    pub fn at(self, places: impl IntoIterator<Item = Place>) -> Self {
-        let mut places = places.into_iter();
-        let place = places.next().map(|first| (first.file, first.line));
-        Self { place, further_places: places.collect(), ..self }
+    pub fn at(self, locations: impl IntoIterator<Item = SourceLocation>) -> Self {
+        let mut locations = locations.into_iter();
+        let location = locations.next().map(|first| (first.file, first.line));
+        Self { location, further_locations: locations.collect(), ..self }
     }
 
     pub fn advising(self, advice: impl Into<String>) -> Self {
@@ -121,13 +121,13 @@ impl Finding {
         Self { shown_by: Some(event), ..self }
     }
 
-    pub fn places(&self) -> Vec<Place> {
-        let first = self.place.clone().map(|(file, line)| Place { file, line });
-        first.into_iter().chain(self.further_places.iter().cloned()).collect()
+    pub fn locations(&self) -> Vec<SourceLocation> {
+        let first = self.location.clone().map(|(file, line)| SourceLocation { file, line });
+        first.into_iter().chain(self.further_locations.iter().cloned()).collect()
     }
 
-    pub fn why(&mut self, why: impl Into<String>) -> &mut Self {
-        self.why = why.into();
+    pub fn reason(&mut self, reason: impl Into<String>) -> &mut Self {
+        self.reason = reason.into();
         self
     }
 
@@ -159,7 +159,7 @@ impl Finding {
         let shows_fix = self.accepted.is_none() || self.object.is_none();
         let fix = ("fix", if shows_fix { self.fix.to_string() } else { String::new() });
         let accepted = ("accepted", self.accepted.clone().unwrap_or_default());
-        let details = [("why", self.why.clone()), ("seen", self.seen.clone()), fix, accepted];
+        let details = [("why", self.reason.clone()), ("seen", self.seen.clone()), fix, accepted];
         details.into_iter().filter(|(_, text)| !text.is_empty()).collect()
     }
 
@@ -170,10 +170,10 @@ impl Finding {
             "object": self.object.as_ref().map(Subject::to_string),
             "allowed": self.accepted.is_some(),
             "accepted": self.accepted,
-            "file": self.place.as_ref().map(|(path, _)| path.to_string_lossy()),
-            "line": self.place.as_ref().map(|(_, line)| line),
+            "file": self.location.as_ref().map(|(path, _)| path.to_string_lossy()),
+            "line": self.location.as_ref().map(|(_, line)| line),
             "what": self.what,
-            "why": self.why,
+            "why": self.reason,
             "seen": self.seen,
             "mend": self.fix.to_string(),
             "values": self.fix.values(),
@@ -199,7 +199,7 @@ impl fmt::Display for Finding {
                 writeln!(f, "   {label:4}  {}", text.replace('\n', "\n         "))
             });
         }
-        if let Some((file, line)) = &self.place {
+        if let Some((file, line)) = &self.location {
             write!(f, "{}:{line}: ", file.display())?;
         }
         writeln!(f, "{}[{code}]: {what}", severity_or("allowed"))?;

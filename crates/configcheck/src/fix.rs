@@ -188,7 +188,7 @@ mod tests {
 
     #[test]
     fn printed_values_are_the_same_yaml() {
-        let words = json!([
+        let samples = json!([
             "true",
             "No",
             "1",
@@ -205,7 +205,7 @@ mod tests {
             1
         ]);
         let fix =
-            Fix::set("server.a", words).and_set("server.b.c", false).and_set("ui.d", json!({ "on": [] }));
+            Fix::set("server.a", samples).and_set("server.b.c", false).and_set("ui.d", json!({ "on": [] }));
         let read: Value = serde_saphyr::from_str(&fix.clone().advise("take care").to_string()).unwrap();
         assert_eq!(Some(read), fix.values());
     }

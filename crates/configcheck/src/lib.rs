@@ -13,8 +13,8 @@ mod event;
 mod finding;
 mod fix;
 mod harm;
+pub mod location;
 pub mod options;
-pub mod place;
 mod release;
 mod rules;
 mod secrets;
@@ -25,7 +25,7 @@ mod text_coverage;
 mod trial;
 
 pub use balancer_secrets::{replace_haproxy_secrets, replace_nginx_secrets};
-pub use checked::{Checked, Doubt, Place, Unverified};
+pub use checked::{Checked, ConfigLocation, Uncertainty, Unverified};
 pub use code::Code;
 pub use edited::EditedFile;
 pub use event::Event;
@@ -53,7 +53,7 @@ fn apply_rules(config: &Config) -> Checked {
     let mut checked = Checked::default();
     checked.unknown.extend(config.release.caveat());
     rules::ALL.iter().for_each(|rule| rule(config, &mut checked));
-    checked.findings.sort_by(|a, b| (a.severity, &a.place).cmp(&(b.severity, &b.place)));
+    checked.findings.sort_by(|a, b| (a.severity, &a.location).cmp(&(b.severity, &b.location)));
     checked
 }
 
@@ -79,7 +79,12 @@ pub fn check_texts_in(
     for ConfigText { path, text, has_byte_order_mark } in texts {
         if *has_byte_order_mark {
             let what = "the file begins with a byte-order mark, so the server does not start";
-            checked.error(Code::ByteOrderMark, Place { path, line: 1 }, what, "save it as UTF-8 without BOM");
+            checked.error(
+                Code::ByteOrderMark,
+                ConfigLocation { path, line: 1 },
+                what,
+                "save it as UTF-8 without BOM",
+            );
         }
         match Hcl::parse(text) {
             Ok(hcl) => files.push(ConfigFile { path: path.clone(), hcl }),
@@ -90,7 +95,7 @@ pub fn check_texts_in(
                     "this is not valid HCL"
                 };
                 let fix = format!("correct it: {}", error.why);
-                checked.error(Code::Syntax, Place { path, line: error.line }, what, fix);
+                checked.error(Code::Syntax, ConfigLocation { path, line: error.line }, what, fix);
             }
         }
     }
@@ -133,21 +138,23 @@ pub fn verify(
     };
     let (trial, values) = tried.unwrap_or_else(|trial| (trial, judge_by_text(&config)));
     checked.values.add(Verdict::Inconclusive, checked.unverified.len() as u64);
-    for (at, name, doubt) in values {
-        let place = Some((at.path.to_owned(), at.line));
-        let is_about_it = |it: &Finding| it.severity != Severity::Note && it.place == place;
-        let verdict = match (checked.findings.iter().any(is_about_it), doubt) {
+    for (at, name, uncertainty) in values {
+        let location = Some((at.path.to_owned(), at.line));
+        let is_about_it = |it: &Finding| it.severity != Severity::Note && it.location == location;
+        let verdict = match (checked.findings.iter().any(is_about_it), uncertainty) {
             (true, _) => Verdict::Fail,
             (false, None) => Verdict::Pass,
-            (false, Some(doubt)) => {
-                checked.doubt(at, name, doubt);
+            (false, Some(uncertainty)) => {
+                checked.mark_uncertain(at, name, uncertainty);
                 Verdict::Inconclusive
             }
         };
         checked.values.add(verdict, 1);
     }
     checked.findings.sort_by_key(|finding| finding.severity);
-    checked.unverified.sort_by(|a, b| (a.doubt, &a.file, a.line).cmp(&(b.doubt, &b.file, b.line)));
+    checked
+        .unverified
+        .sort_by(|a, b| (a.uncertainty, &a.file, a.line).cmp(&(b.uncertainty, &b.file, b.line)));
     Ok((checked, trial))
 }
 
@@ -156,9 +163,9 @@ fn judge_by_text<'c>(config: &Config<'c>) -> Vec<Judged<'c>> {
     for stanza in &config.stanzas {
         if matches!(stanza.section, Section::Unlisted | Section::Consul | Section::Postgres | Section::Audit)
         {
-            values.push((stanza.at, stanza.name, Some(Doubt::NeedsServer)));
+            values.push((stanza.at, stanza.name, Some(Uncertainty::NeedsServer)));
         } else {
-            let judge = |it: Setting<'c>| (it.at, it.key, text_coverage::doubt(config, stanza, it));
+            let judge = |it: Setting<'c>| (it.at, it.key, text_coverage::uncertainty_of(config, stanza, it));
             values.extend(config.values(stanza).into_iter().map(judge));
         }
     }

@@ -4,7 +4,7 @@
 use crate::release::Release;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
-use {ForNodes::*, Kind::*, Section::*, Servers::*};
+use {ForNodes::*, Section::*, Servers::*, ValueKind::*};
 
 /// A kind of block.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub enum Section {
 }
 
 impl Section {
-    pub fn place(self) -> &'static str {
+    pub fn location(self) -> &'static str {
         match self {
             Top => "at the top level, outside every block",
             Listener => "in `listener`",
@@ -46,7 +46,7 @@ impl Section {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Kind {
+pub enum ValueKind {
     /// `true`, `"true"` or `1`.
     Flag,
     /// Only `true` and `false`, without quotes.
@@ -107,7 +107,7 @@ pub enum ForNodes {
 pub struct Known {
     pub section: Section,
     pub servers: Servers,
-    pub kind: Kind,
+    pub kind: ValueKind,
     pub for_nodes: ForNodes,
     pub name: &'static str,
 }
@@ -202,7 +202,7 @@ pub const CERTIFICATES: &str = "the nodes have certificates of the run's own CA"
 const STORAGE: &str = "the data is kept in the run folder";
 
 #[rustfmt::skip]
-const OPTIONS: &[(Section, Servers, Kind, ForNodes, &str)] = &[
+const OPTIONS: &[(Section, Servers, ValueKind, ForNodes, &str)] = &[
     (Top, Both, Any, Unvetted, "storage backend ha_storage ha_backend listener seal kms hsm user_lockout"),
     (Top, Both, Any, LookInside, "telemetry"),
     (Top, Both, Any, LeaveOut(SERVICES), "service_registration"),

@@ -1,6 +1,6 @@
 //! The stanzas that a release reads, each with its place and its section of the option table.
 
-use crate::checked::Place;
+use crate::checked::ConfigLocation;
 use crate::options::Section;
 use crate::release::Release;
 use crate::surroundings::Surroundings;
@@ -20,7 +20,7 @@ pub struct Stanza<'c> {
     kind: Option<String>,
     pub labels: Vec<&'c str>,
     pub section: Section,
-    pub at: Place<'c>,
+    pub at: ConfigLocation<'c>,
     pub body: &'c Hcl,
     /// The attribute whose key is its last label.
     pub(crate) label: Option<&'c Attribute>,
@@ -29,7 +29,7 @@ pub struct Stanza<'c> {
 /// An option with its value.
 #[derive(Clone, Copy)]
 pub struct Setting<'c> {
-    pub at: Place<'c>,
+    pub at: ConfigLocation<'c>,
     pub key: &'c str,
     pub value: &'c Hcl,
     pub(crate) written: &'c Attribute,
@@ -39,7 +39,7 @@ impl<'c> Config<'c> {
     pub fn new(files: &'c [ConfigFile], release: &'c Release, surroundings: Surroundings) -> Self {
         let mut config = Self { release, surroundings, stanzas: Vec::new() };
         for ConfigFile { path, hcl } in files {
-            let at = Place { path, line: 1 };
+            let at = ConfigLocation { path, line: 1 };
             config.add(Stanza {
                 name: "",
                 kind: None,
@@ -85,7 +85,7 @@ impl<'c> Config<'c> {
                     kind,
                     labels,
                     section,
-                    at: Place { line, ..parent.at },
+                    at: ConfigLocation { line, ..parent.at },
                     body,
                     label,
                 });
@@ -133,7 +133,7 @@ impl<'c> Stanza<'c> {
     pub fn settings(&self) -> impl Iterator<Item = Setting<'c>> + use<'c> {
         let path = self.at.path;
         let setting = move |written: &'c Attribute| Setting {
-            at: Place { path, line: written.line },
+            at: ConfigLocation { path, line: written.line },
             key: &written.key,
             value: &written.value,
             written,
@@ -151,7 +151,7 @@ impl<'c> Stanza<'c> {
     }
 
     pub fn is(&self, kind: &str) -> bool {
-        self.kind().is_some_and(|own| own == kind)
+        self.kind().is_some_and(|candidate| candidate == kind)
     }
 
     /// `None` if it has a value that does not say.

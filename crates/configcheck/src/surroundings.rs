@@ -1,10 +1,10 @@
 //! What is known of a server beside the text of its files.
 
-use crate::checked::Place;
+use crate::checked::ConfigLocation;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 
-type NamePlace = Rc<dyn Fn(Place) -> String>;
+type NameLocation = Rc<dyn Fn(ConfigLocation) -> String>;
 
 /// By default the files are all that the server reads, and its environment is unknown.
 #[derive(Clone, Default)]
@@ -15,12 +15,12 @@ pub struct Surroundings {
     /// Whether the server also reads files that cannot be seen, so that nothing is missing for certain.
     pub has_other_files: bool,
     /// Names a place in a message, if the texts are cut out of other files.
-    pub name_place: Option<NamePlace>,
+    pub name_location: Option<NameLocation>,
 }
 
 impl Surroundings {
-    pub(crate) fn name(&self, place: Place) -> String {
-        self.name_place.as_ref().map_or_else(|| place.to_string(), |name| name(place))
+    pub(crate) fn name(&self, location: ConfigLocation) -> String {
+        self.name_location.as_ref().map_or_else(|| location.to_string(), |name| name(location))
     }
 
     /// Whether a variable such as `API_ADDR` is set. `None` if that is unknown.

@@ -1,7 +1,7 @@
 //! Which values the rules verify without a server. A value that no rule knows completely is left in doubt.
 
-use crate::checked::Doubt;
-use crate::options::{self, Kind, Section};
+use crate::checked::Uncertainty;
+use crate::options::{self, Section, ValueKind};
 use crate::rules::Address;
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
@@ -21,34 +21,36 @@ const MORE_THAN_SYNTAX: [&str; 6] = [
     "stackdriver_debug_logs",
 ];
 
-pub fn doubt(config: &Config, stanza: &Stanza, setting: Setting) -> Option<Doubt> {
+pub fn uncertainty_of(config: &Config, stanza: &Stanza, setting: Setting) -> Option<Uncertainty> {
     if setting.has_template() {
-        return Some(Doubt::Placeholder);
+        return Some(Uncertainty::Placeholder);
     }
     let Some(known) = options::find(stanza.section, setting.key, config.release) else {
-        return Some(Doubt::NeedsServer);
+        return Some(Uncertainty::NeedsServer);
     };
     let string = if let Hcl::Scalar(Value::String(text)) = setting.value { text.as_str() } else { "" };
     let is_small = |number: f64| (0.0..2e9).contains(&number);
     let is_verified = match (known.kind, known.name) {
         (_, name) if MORE_THAN_SYNTAX.contains(&name) => false,
-        (_, "disable_mlock") if setting.flag() != Some(true) => return Some(Doubt::Machine),
+        (_, "disable_mlock") if setting.flag() != Some(true) => return Some(Uncertainty::Machine),
         (_, "performance_multiplier") => matches!(setting.number(), Some(1..=10)),
         (_, name) if FREE_TEXT.contains(&name) => !string.is_empty(),
         (_, "api_addr" | "cluster_addr" | "leader_api_addr") => syntax::is_plain_url(string),
-        (Kind::Text, "address" | "cluster_address") => stanza.is("tcp") && is_free_and_local(config, string),
+        (ValueKind::Text, "address" | "cluster_address") => {
+            stanza.is("tcp") && is_free_and_local(config, string)
+        }
         _ if stanza.section == Section::Raft => false,
-        (Kind::Flag | Kind::BareFlag, _) => setting.flag().is_some(),
-        (Kind::Word(words), _) => words.contains(&string),
-        (Kind::Number, _) => setting.number().is_some_and(|number| is_small(number as f64)),
-        (Kind::Duration, _) => !string.contains('-') && setting.value.seconds().is_some_and(is_small),
-        (Kind::Networks, _) => {
+        (ValueKind::Flag | ValueKind::BareFlag, _) => setting.flag().is_some(),
+        (ValueKind::Word(choices), _) => choices.contains(&string),
+        (ValueKind::Number, _) => setting.number().is_some_and(|number| is_small(number as f64)),
+        (ValueKind::Duration, _) => !string.contains('-') && setting.value.seconds().is_some_and(is_small),
+        (ValueKind::Networks, _) => {
             let items = syntax::items(setting);
             !items.is_empty() && items.iter().all(|item| syntax::is_network(item))
         }
-        (Kind::Text | Kind::Ciphers | Kind::Any, _) => false,
+        (ValueKind::Text | ValueKind::Ciphers | ValueKind::Any, _) => false,
     };
-    if is_verified { None } else { Some(Doubt::NeedsServer) }
+    if is_verified { None } else { Some(Uncertainty::NeedsServer) }
 }
 
 /// Whether every machine has this address, and nothing else in the files has its port.

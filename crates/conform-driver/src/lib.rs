@@ -100,10 +100,10 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
     for (number, column) in columns.into_iter().enumerate() {
         let at =
             if several { folder.root().join(format!("server-{}", number + 1)) } else { folder.root().into() };
-        let place = RunFolder::make(at).map_err(CommandError::setup)?;
+        let folder = RunFolder::make(at).map_err(CommandError::setup)?;
         let part =
             terminal.part(several.then(|| format!("{} {}", column.server.product, column.server.version)));
-        match runtime.block_on(request.column(column, &place, &part, &stop))? {
+        match runtime.block_on(request.column(column, &folder, &part, &stop))? {
             Some((server, proof)) => {
                 servers.push(server);
                 proofs.extend(proof);
@@ -139,11 +139,11 @@ impl Request<'_> {
     async fn column(
         &self,
         column: Column,
-        place: &RunFolder,
+        folder: &RunFolder,
         part: &TaskConsole,
         stop: &Stop,
     ) -> Result<Option<(ServerConformance, Vec<Proof>)>, CommandError> {
-        let Some(subject) = self.subject(column, place, part, stop).await? else { return Ok(None) };
+        let Some(subject) = self.subject(column, folder, part, stop).await? else { return Ok(None) };
         let subject = Arc::new(subject);
         let asked = until_stopped(stop, self.run_cases(&subject, part)).await;
         subject.tear_down().await.map_err(CommandError::setup)?;
@@ -154,7 +154,7 @@ impl Request<'_> {
     async fn subject(
         &self,
         column: Column,
-        place: &RunFolder,
+        folder: &RunFolder,
         part: &TaskConsole,
         stop: &Stop,
     ) -> Result<Option<ServerUnderTest>, CommandError> {
@@ -162,12 +162,12 @@ impl Request<'_> {
         let Some(choice) = column.choice else {
             let service =
                 service.ok_or_else(|| CommandError::setup("there is no server or service to test"))?;
-            return ServerUnderTest::of_service(service, place).await.map(Some).map_err(CommandError::setup);
+            return ServerUnderTest::of_service(service, folder).await.map(Some).map_err(CommandError::setup);
         };
         let server = column.server;
         let postgres = self.postgres.clone();
         let prepared =
-            ServerUnderTest::prepare(choice, server, self.blueprint, postgres, place, part, stop.asked());
+            ServerUnderTest::prepare(choice, server, self.blueprint, postgres, folder, part, stop.asked());
         let subject = match prepared.await {
             Ok(subject) => subject,
             Err(SubjectError::Interrupted) => return Ok(None),
@@ -203,8 +203,8 @@ impl Request<'_> {
                 (_, CaseOutcome::Differs { documented, observed }) => {
                     format!(": documented {documented}; observed {observed}")
                 }
-                (_, CaseOutcome::NotJudged { missing: why } | CaseOutcome::Broken { why }) => {
-                    format!(": {why}")
+                (_, CaseOutcome::NotJudged { missing: reason } | CaseOutcome::Broken { why: reason }) => {
+                    format!(": {reason}")
                 }
                 _ => String::new(),
             };

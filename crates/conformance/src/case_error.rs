@@ -42,6 +42,6 @@ pub fn outcome(checked: Checked) -> CaseOutcome {
         Err(CaseError::Differs { documented, observed }) => CaseOutcome::Differs { documented, observed },
         Err(CaseError::NotApplicable(found_out)) => CaseOutcome::NotApplicable { found_out },
         Err(CaseError::NotJudged(missing)) => CaseOutcome::NotJudged { missing },
-        Err(CaseError::Broken(why)) => CaseOutcome::Broken { why },
+        Err(CaseError::Broken(reason)) => CaseOutcome::Broken { why: reason },
     }
 }

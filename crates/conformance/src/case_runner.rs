@@ -38,9 +38,9 @@ pub async fn run(
     limits: Limits,
     finished: &(dyn Fn(&CaseResult) + Sync),
 ) -> Vec<CaseResult> {
-    let places = Semaphore::new(limits.at_once.max(1));
+    let slots = Semaphore::new(limits.at_once.max(1));
     let one = async |case: &Case| {
-        let _place = places.acquire().await;
+        let _place = slots.acquire().await;
         // A case that runs alone may change the leader on purpose.
         let leadership = match case.company {
             Concurrency::Alone => None,

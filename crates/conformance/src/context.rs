@@ -210,10 +210,17 @@ impl CaseContext {
         Ok(path)
     }
 
-    async fn make(&self, made: CreatedResource, place: &str, path: &str, kind: &str, more: Value) -> Checked {
+    async fn make(
+        &self,
+        made: CreatedResource,
+        location: &str,
+        path: &str,
+        kind: &str,
+        more: Value,
+    ) -> Checked {
         self.about_to_make(made)?;
         let body = merged(json!({ "type": kind }), more);
-        let response = self.quietly().post(&format!("{place}/{path}"), body).await?;
+        let response = self.quietly().post(&format!("{location}/{path}"), body).await?;
         let unknown = ["unknown", "unsupported", "not found in the catalog", "invalid backend"];
         match (response.status(), response.errors().to_lowercase()) {
             (200..300, _) => Ok(()),

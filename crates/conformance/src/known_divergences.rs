@@ -52,7 +52,7 @@ impl Divergences {
             crate::catalogue::all().into_iter().chain(crate::config_service::cases()).collect();
         for entry in &file.divergences {
             let Divergence { case, versions, also, reason, .. } = &entry.value;
-            let why = if !cases.iter().any(|known| known.id == case) {
+            let reason = if !cases.iter().any(|known| known.id == case) {
                 format!("there is no case `{case}`; `vaultquake conform --list` lists them")
             } else if [versions].into_iter().chain(also.values()).any(Vec::is_empty) {
                 "name at least one version of each server".to_owned()
@@ -61,7 +61,7 @@ impl Divergences {
             } else {
                 continue;
             };
-            return Err((entry.referenced.line(), why));
+            return Err((entry.referenced.line(), reason));
         }
         Ok(file.divergences.len())
     }

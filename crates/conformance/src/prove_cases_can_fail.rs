@@ -29,26 +29,26 @@ pub async fn prove(
     limits: Limits,
     finished: &(dyn Fn(&Proof) + Sync),
 ) -> Vec<Proof> {
-    let places = Semaphore::new(limits.at_once.max(1));
+    let slots = Semaphore::new(limits.at_once.max(1));
     // Cases that run alone would disturb each other, and even another run of themselves.
     let only_place = Semaphore::new(1);
     let prove_case = async |case: &Case| {
-        let places = if case.company == Concurrency::Alone { &only_place } else { &places };
-        let proof = one(subject, case, places, limits).await;
+        let slots = if case.company == Concurrency::Alone { &only_place } else { &slots };
+        let proof = one(subject, case, slots, limits).await;
         finished(&proof);
         proof
     };
     for_each_case(cases, |index| prove_case(&cases[index])).await
 }
 
-async fn one(subject: &Arc<ServerUnderTest>, case: &Case, places: &Semaphore, limits: Limits) -> Proof {
+async fn one(subject: &Arc<ServerUnderTest>, case: &Case, slots: &Semaphore, limits: Limits) -> Proof {
     let mut proof = Proof { case: case.id, edits: 0, missed: Vec::new(), skipped: None };
     if case.company == Concurrency::Alone && !subject.may_disturb {
         return Proof { skipped: Some("the permission to disturb the server is missing".into()), ..proof };
     }
     let recorder = Arc::new(Recorder::default());
     {
-        let _place = places.acquire().await;
+        let _place = slots.acquire().await;
         if let Err(stop) = follow(subject, case, recorder.clone(), limits.case_within).await {
             proof.skipped = Some(match stop {
                 CaseError::Differs { observed, .. } => format!("it already fails: {observed}"),
@@ -69,8 +69,8 @@ async fn one(subject: &Arc<ServerUnderTest>, case: &Case, places: &Semaphore, li
     });
     let mut running: FuturesUnordered<_> = edits
         .map(|edit| async move {
-            let _place = places.acquire().await;
-            let words = format!(
+            let _place = slots.acquire().await;
+            let description = format!(
                 "{:?} {:?} in answer {} to {}",
                 edit.change, edit.look, edit.answer.number, edit.answer.request
             );
@@ -79,10 +79,10 @@ async fn one(subject: &Arc<ServerUnderTest>, case: &Case, places: &Semaphore, li
             match checked {
                 Err(CaseError::Differs { .. }) if recorder.applied() => None,
                 _ if !recorder.applied() => {
-                    Some(format!("{words}: the request was not repeated; {checked:?}"))
+                    Some(format!("{description}: the request was not repeated; {checked:?}"))
                 }
-                Ok(()) => Some(format!("{words}: not noticed")),
-                Err(stop) => Some(format!("{words}: {stop:?}")),
+                Ok(()) => Some(format!("{description}: not noticed")),
+                Err(stop) => Some(format!("{description}: {stop:?}")),
             }
         })
         .collect();

@@ -17,7 +17,7 @@ pub struct Response {
 }
 
 /// Fields in which servers return values that must never be shown.
-const SECRET_PLACES: [&str; 9] = [
+const SECRET_POINTERS: [&str; 9] = [
     "client_token",
     "token",
     "root_token",
@@ -63,14 +63,19 @@ impl Response {
         self.field(pointer, found, &format!("is {}", shown(&value)))
     }
 
-    /// Expects a value at `pointer` for which `holds` is true. `words` describes it for the report.
-    pub fn that(&self, pointer: &str, words: &str, holds: impl FnOnce(&Value) -> bool) -> Checked<&Self> {
+    /// Expects a value at `pointer` for which `holds` is true. `expectation` describes it for the report.
+    pub fn that(
+        &self,
+        pointer: &str,
+        expectation: &str,
+        holds: impl FnOnce(&Value) -> bool,
+    ) -> Checked<&Self> {
         let found = self.received.body.pointer(pointer).is_some_and(holds);
-        self.field(pointer, found, words)
+        self.field(pointer, found, expectation)
     }
 
-    fn field(&self, pointer: &str, found: bool, words: &str) -> Checked<&Self> {
-        self.look(CheckedPart::Field(pointer.into()), found, format!("{pointer} {words}"), &|| {
+    fn field(&self, pointer: &str, found: bool, expectation: &str) -> Checked<&Self> {
+        self.look(CheckedPart::Field(pointer.into()), found, format!("{pointer} {expectation}"), &|| {
             self.value_at(pointer)
         })
     }
@@ -110,27 +115,24 @@ impl Response {
     }
 
     /// Expects an error text of the server that contains these words, in upper or lower case.
-    pub fn error_has(&self, words: &str) -> Checked<&Self> {
-        let found = self.errors().to_lowercase().contains(&words.to_lowercase());
-        self.look(CheckedPart::Field("/errors".into()), found, format!("an error with `{words}`"), &|| {
+    pub fn error_has(&self, phrase: &str) -> Checked<&Self> {
+        let found = self.errors().to_lowercase().contains(&phrase.to_lowercase());
+        self.look(CheckedPart::Field("/errors".into()), found, format!("an error with `{phrase}`"), &|| {
             self.status_and_errors()
         })
     }
 
-    /// Expects a header for which `holds` is true. `name` is in lowercase, and `words` describes the value
+    /// Expects a header for which `holds` is true. `name` is in lowercase, and `expectation` describes the value
     /// for the report.
-    pub fn header(&self, name: &str, words: &str, holds: impl FnOnce(&str) -> bool) -> Checked<&Self> {
+    pub fn header(&self, name: &str, expectation: &str, holds: impl FnOnce(&str) -> bool) -> Checked<&Self> {
         let value = self.received.headers[name].as_str();
         let found = value.is_some_and(holds);
-        self.look(
-            CheckedPart::Header(name.into()),
-            found,
-            format!("header {name} {words}"),
-            &|| match value {
+        self.look(CheckedPart::Header(name.into()), found, format!("header {name} {expectation}"), &|| {
+            match value {
                 Some(value) => format!("header {name}: {}", cut(value)),
                 None => format!("no header {name}"),
-            },
-        )
+            }
+        })
     }
 
     /// Returns the text at `pointer`, for a later request.
@@ -197,7 +199,7 @@ impl Response {
     /// Cases compare values that they chose themselves, or numbers, so these can be shown. The exception is a
     /// field that may hold a secret.
     fn value_at(&self, pointer: &str) -> String {
-        if pointer.split('/').any(|part| SECRET_PLACES.contains(&part)) {
+        if pointer.split('/').any(|part| SECRET_POINTERS.contains(&part)) {
             return self.kind_at(pointer);
         }
         match self.received.body.pointer(pointer) {

@@ -79,12 +79,12 @@ impl CheckedPart {
 /// Records one run of a case.
 #[derive(Debug, Default)]
 pub struct Recorder {
-    state: Mutex<State>,
+    state: Mutex<MutationState>,
     edit: Option<Edit>,
 }
 
 #[derive(Debug, Default)]
-struct State {
+struct MutationState {
     numbers: HashMap<String, usize>,
     looks: BTreeSet<(AnswerId, CheckedPart)>,
     applied: bool,
@@ -212,14 +212,14 @@ fn remove(whole: &mut Value, pointer: &str) {
 
 /// Inserts the value, and creates missing objects on the way to it.
 fn put(whole: &mut Value, pointer: &str, value: Value) {
-    let mut place = whole;
+    let mut current = whole;
     for part in pointer.split('/').skip(1) {
-        if !place.is_object() {
-            *place = json!({});
+        if !current.is_object() {
+            *current = json!({});
         }
-        place = &mut place[part.replace("~1", "/").replace("~0", "~")];
+        current = &mut current[part.replace("~1", "/").replace("~0", "~")];
     }
-    *place = value;
+    *current = value;
 }
 
 /// Method and path, without the parts that differ in each run: names of this case, ids, serial numbers and

@@ -250,7 +250,7 @@ impl ServerUnderTest {
                 self.service = Some(Arc::new(service));
                 Ok(self)
             }
-            Err(why) => Err((self, why)),
+            Err(reason) => Err((self, reason)),
         }
     }
 
@@ -307,7 +307,7 @@ impl ServerUnderTest {
     }
 
     pub(super) fn installation(&self) -> Checked<&Installation> {
-        let installation = self.postgres.as_ref().map_err(|why| CaseError::NotJudged(why.clone()))?;
+        let installation = self.postgres.as_ref().map_err(|reason| CaseError::NotJudged(reason.clone()))?;
         if self.cluster.is_none() {
             return Err(CaseError::NotJudged("a PostgreSQL that the server can reach".to_owned()));
         }

@@ -36,7 +36,7 @@ impl CaseContext {
         let server = self.subject.spares.prepare(&config)?;
         match server.start().await {
             Ok(()) => Ok(server),
-            Err(_) if UNKNOWN.iter().any(|words| server.said().contains(words)) => {
+            Err(_) if UNKNOWN.iter().any(|phrase| server.said().contains(phrase)) => {
                 Err(CaseError::NotApplicable(server.gist()))
             }
             Err(error) => Err(CaseError::Broken(error)),
@@ -49,7 +49,7 @@ impl CaseContext {
         let server = self.subject.spares.prepare(&config)?;
         let outcome = match server.tries_to_connect().await? {
             true => "it tries to connect".to_owned(),
-            false if UNKNOWN.iter().any(|words| server.said().contains(words)) => {
+            false if UNKNOWN.iter().any(|phrase| server.said().contains(phrase)) => {
                 return Err(CaseError::NotApplicable(server.gist()));
             }
             false => server.gist(),
@@ -66,7 +66,7 @@ impl CaseContext {
         let server = self.subject.spares.prepare(&SpareConfig::new(Storage::Memory).with(seal))?;
         // The server may exit because it cannot reach the key's system. That does not matter here.
         let _ = server.start().await;
-        if UNKNOWN.iter().any(|words| server.said().contains(words)) {
+        if UNKNOWN.iter().any(|phrase| server.said().contains(phrase)) {
             Err(CaseError::NotApplicable(server.gist()))
         } else {
             Ok(server.said())

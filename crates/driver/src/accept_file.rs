@@ -177,7 +177,7 @@ impl AcceptFile {
                     bail!("write the finding as the report does, in quotes: \"LAW: SUBJECT\"");
                 };
                 if let Some(tools) = tools::installed() {
-                    find(law, tools.law_names(), "there is no such law", "the report lists the laws")?;
+                    find(law, tools.invariant_names(), "there is no such law", "the report lists the laws")?;
                 }
                 self.explored.push((name, server(get("server"))?, reason));
             }

@@ -43,10 +43,10 @@ pub fn clients_folder() -> Option<PathBuf> {
 }
 
 /// Finds the programs that the scenario needs. The error says what is missing and how to install it.
-pub fn find_programs(scenario: &mut Scenario, server: Option<&Path>, places: &SearchPath) -> Result<()> {
+pub fn find_programs(scenario: &mut Scenario, server: Option<&Path>, search_path: &SearchPath) -> Result<()> {
     unpack(scenario)?;
     if scenario.alerts.is_some() {
-        find_prometheus(&places.search_path)?;
+        find_prometheus(&search_path.search_path)?;
     }
     if scenario.blueprint.seal.kind == SealKind::AwsKms {
         let options = ProvisionOptions::from_env()?;
@@ -59,9 +59,9 @@ pub fn find_programs(scenario: &mut Scenario, server: Option<&Path>, places: &Se
             bail!("the server's own program is not on this machine: use --server product@version");
         }
         program.server = server.map(Path::to_path_buf);
-        program.found = Some(look_for(program, &program.command[0], server, places, &way)?);
+        program.found = Some(look_for(program, &program.command[0], server, search_path, &way)?);
         if let Some(Requirement { command, get }) = program.requires.clone() {
-            let found = look_for(program, &command[0], server, places, &get)?;
+            let found = look_for(program, &command[0], server, search_path, &get)?;
             check_requirement(&found, &command[1..], Path::new(&program.folder))
                 .explain(|error| format!("`{}`: {error}; to get it: {get}", command.join(" ")))?;
         }
@@ -73,7 +73,7 @@ fn look_for(
     program: &Program,
     word: &str,
     server: Option<&Path>,
-    places: &SearchPath,
+    search_path: &SearchPath,
     way: &str,
 ) -> Result<PathBuf> {
     if word == "{server}" {
@@ -85,7 +85,7 @@ fn look_for(
         let path = std::path::absolute(Path::new(&program.folder).join(word));
         return path.explain(|error| format!("`{word}`: {error}"));
     }
-    places.find(word).ok_or_else(|| format!("there is no program `{word}`; to get it: {way}").into())
+    search_path.find(word).ok_or_else(|| format!("there is no program `{word}`; to get it: {way}").into())
 }
 
 /// Runs the command with which a scenario checks its requirement.
@@ -117,8 +117,8 @@ mod tests {
              {command}\n    route: any\n    rate: 1/s\n    {requires}\nexpect: [availability]\n"
         );
         let mut scenario = scenario_from_text(Path::new("x.yaml"), &text)?;
-        let places = SearchPath { first: Vec::new(), search_path: "/usr/bin:/bin".into() };
-        find_programs(&mut scenario, server, &places).map(|()| scenario)
+        let search_path = SearchPath { first: Vec::new(), search_path: "/usr/bin:/bin".into() };
+        find_programs(&mut scenario, server, &search_path).map(|()| scenario)
     }
 
     #[test]

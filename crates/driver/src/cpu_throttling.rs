@@ -51,8 +51,8 @@ mod tests {
 
     #[test]
     fn the_share_during_the_run_is_stored_with_it() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::at(place.path());
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(directory.path());
         let mut info = RunBuilder::new().build().info;
         folder.write_whole("run.json", &serde_json::to_vec(&info).unwrap()).unwrap();
         let counts = |periods: u64, throttled: u64| {

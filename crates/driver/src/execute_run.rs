@@ -130,11 +130,11 @@ pub fn execute_run(
             let backend = if options.kube.is_named() { "kubernetes" } else { backend };
             return RunOutcome::Unsupported(format!("unsupported on the {backend} backend: {what}"));
         }
-        Err(RunError::Bootstrap(BootstrapError::WrongKeys(why))) => {
+        Err(RunError::Bootstrap(BootstrapError::WrongKeys(reason))) => {
             let _ = std::fs::remove_dir_all(folder.root());
-            let why = format!("the keys do not open the snapshot: {why}");
-            lines.last(|| errln!("vaultquake: {why}"));
-            return RunOutcome::WrongKeys(why);
+            let reason = format!("the keys do not open the snapshot: {reason}");
+            lines.last(|| errln!("vaultquake: {reason}"));
+            return RunOutcome::WrongKeys(reason);
         }
         Err(error) => Some(error),
     };
@@ -174,7 +174,7 @@ pub fn execute_run(
         Err(error) => {
             // The first write that failed is the cause. The error of the report only follows from it.
             let cause = match stop.reason() {
-                Some(StopReason::Trouble(why)) => format!("{why}\n  then {error}"),
+                Some(StopReason::Trouble(reason)) => format!("{reason}\n  then {error}"),
                 _ => error.to_string(),
             };
             return report(HarnessError { message: with_folder(&cause), cause, is_of_setup: false });
@@ -208,15 +208,15 @@ fn print_verdict(
     }
     // The journal may lack the reason for the stop, for example if the disk was full.
     let error = match stop.reason() {
-        Some(StopReason::Trouble(why)) => Some(why),
+        Some(StopReason::Trouble(reason)) => Some(reason),
         _ => judged.harness_failed.clone(),
     };
     let exit = if error.is_some() { Exit::Trouble } else { judged.exit() };
     lines.last(|| {
         crate::frontend::print_run(&judged.result);
         outln!("report: {}", folder.root().join("report.html").display());
-        if let Some(why) = &error {
-            errln!("vaultquake: Vaultquake itself failed in this run: {why}");
+        if let Some(reason) = &error {
+            errln!("vaultquake: Vaultquake itself failed in this run: {reason}");
         }
     });
     let folder = folder.root().to_path_buf();
@@ -298,7 +298,7 @@ mod tests {
             .args(["-c", &format!("vaultquake() {{ printf '%s\\n' \"$@\"; }}; {command}")])
             .output()
             .unwrap();
-        let words = String::from_utf8(shown.stdout).unwrap();
+        let arguments = String::from_utf8(shown.stdout).unwrap();
         let expected = [
             "run",
             "my runs/it's.yaml",
@@ -308,7 +308,7 @@ mod tests {
             "openbao=/opt/my bao",
             "--allow-unpinned",
         ];
-        assert_eq!(words.lines().collect::<Vec<_>>(), expected, "{command}");
+        assert_eq!(arguments.lines().collect::<Vec<_>>(), expected, "{command}");
         assert_eq!(shell_quote("scenarios/a.yaml"), "scenarios/a.yaml");
         let shipped = find_named(&["leader-kill".into()]).unwrap().remove(0);
         let command = repeat_command(&options, &shipped, 7);

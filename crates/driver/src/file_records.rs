@@ -67,8 +67,8 @@ mod tests {
 
     #[test]
     fn an_alert_that_always_fires_is_known_by_its_event_and_not_by_a_sentence() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::at(place.path());
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(directory.path());
         let what = "the alert Sealed fires all the time".to_owned();
         let failure =
             FileFailure { file: "rules.yaml".into(), what, cause: String::new(), may_be_ours: false };

@@ -12,11 +12,11 @@ use vaultquake_run::runner::{Stop, StopReason};
 /// Listens until the program ends, also while the command waits for the machine and while reports are
 /// written.
 pub struct Interrupts {
-    state: Mutex<State>,
+    state: Mutex<SignalState>,
 }
 
 #[derive(Default)]
-struct State {
+struct SignalState {
     /// The stop flags of the active runs, or of the cluster that is up.
     stops: BTreeMap<u64, Stop>,
     /// Counts all registrations, to tell them apart.

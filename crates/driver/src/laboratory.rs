@@ -33,7 +33,7 @@ pub struct LaboratoryRun {
     pub result: RunResult,
     pub charts: ChartData,
     /// Why the run itself cannot pass.
-    pub doubts: Vec<Reason>,
+    pub uncertainties: Vec<Reason>,
     pub overload: Option<String>,
     pub files: FileRecords,
     pub takeovers: Vec<TakeoverTimes>,
@@ -103,13 +103,13 @@ impl Laboratory {
             RunOutcome::FileFailed(_, records) => Ok(LaboratoryOutcome::FileFailed(records)),
             RunOutcome::Judged { result, details, folder, .. } => {
                 let RunDetails { judge, charts } = *details;
-                let Validity { reasons: doubts, overload } = judge.validity();
+                let Validity { reasons: uncertainties, overload } = judge.validity();
                 let files = FileRecords::read(&RunFolder::at(&folder));
                 let run = LaboratoryRun {
                     folder,
                     result: *result,
                     charts,
-                    doubts,
+                    uncertainties,
                     overload,
                     files,
                     takeovers: judge.takeovers(),

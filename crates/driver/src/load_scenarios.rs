@@ -113,6 +113,8 @@ pub fn load_scenarios_with(
         errors.dedup();
         return Err(errors.join("\n").into());
     }
-    planned.retain(|planned| tag.is_none_or(|tag| planned.scenario.tags.iter().any(|own| own == tag)));
+    planned.retain(|planned| {
+        tag.is_none_or(|tag| planned.scenario.tags.iter().any(|candidate| candidate == tag))
+    });
     Ok(planned)
 }

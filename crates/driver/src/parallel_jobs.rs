@@ -33,7 +33,7 @@ pub fn jobs(planned: &[LoadedScenario], repeat: u16, first_seed: u64) -> Vec<Job
         let first_seed = planned.scenario.seed.unwrap_or(first_seed);
         (0..u64::from(repeat)).map(move |repetition| (planned, first_seed.saturating_add(repetition)))
     });
-    jobs.enumerate().map(|(place, (planned, seed))| Job { place, planned, seed }).collect()
+    jobs.enumerate().map(|(index, (planned, seed))| Job { place: index, planned, seed }).collect()
 }
 
 /// All jobs in one round, one after the other. If several may run in parallel, the scenarios that judge
@@ -99,7 +99,7 @@ mod tests {
         }
     }
 
-    fn places(rounds: &[Round]) -> Vec<(u16, Vec<(usize, u64)>)> {
+    fn indices(rounds: &[Round]) -> Vec<(u16, Vec<(usize, u64)>)> {
         let of = |round: &Round| round.jobs.iter().map(|job| (job.place, job.seed)).collect();
         rounds.iter().map(|round| (round.at_once, of(round))).collect()
     }
@@ -108,12 +108,12 @@ mod tests {
     fn runs_that_judge_latency_come_last_and_alone() {
         let all = [planned(&["read.p99"]), planned(&["no-lost-writes"]), planned(&["failover.mttr"])];
         let jobs = |repeat| jobs(&all, repeat, 7);
-        assert_eq!(places(&rounds(jobs(1), 1)), [(1, vec![(0, 7), (1, 7), (2, 7)])]);
-        assert_eq!(places(&rounds(jobs(1), 4)), [(2, vec![(1, 7), (2, 7)]), (1, vec![(0, 7)])]);
-        let twice = places(&rounds(jobs(2), 3));
+        assert_eq!(indices(&rounds(jobs(1), 1)), [(1, vec![(0, 7), (1, 7), (2, 7)])]);
+        assert_eq!(indices(&rounds(jobs(1), 4)), [(2, vec![(1, 7), (2, 7)]), (1, vec![(0, 7)])]);
+        let twice = indices(&rounds(jobs(2), 3));
         assert_eq!(twice[0], (3, vec![(2, 7), (3, 8), (4, 7), (5, 8)]));
         assert_eq!(twice[1], (1, vec![(0, 7), (1, 8)]));
-        assert_eq!(places(&rounds(super::jobs(&all[..2], 1, 7), 4)), [(1, vec![(1, 7)]), (1, vec![(0, 7)])]);
+        assert_eq!(indices(&rounds(super::jobs(&all[..2], 1, 7), 4)), [(1, vec![(1, 7)]), (1, vec![(0, 7)])]);
     }
 
     #[test]

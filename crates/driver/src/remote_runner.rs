@@ -32,7 +32,7 @@ pub fn on_standard_streams(talk: impl AsyncFnOnce(File, File) -> Result<()>) -> 
         return Exit::Usage;
     }
     let file = |stream: BorrowedFd| {
-        stream.try_clone_to_owned().map(|own| File::from_std(own.into())).map_err(Error::from)
+        stream.try_clone_to_owned().map(|descriptor| File::from_std(descriptor.into())).map_err(Error::from)
     };
     let talked = runtime().map_err(Error::from).and_then(|runtime| {
         let talked = runtime.block_on(talk(file(stdin().as_fd())?, file(stdout().as_fd())?));

@@ -259,7 +259,7 @@ fn run_rounds(
             return None;
         }
     }
-    ended.sort_by_key(|(place, _)| *place);
+    ended.sort_by_key(|(index, _)| *index);
     Some(ended.into_iter().filter_map(|(_, ended)| ended).collect())
 }
 

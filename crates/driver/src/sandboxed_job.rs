@@ -15,9 +15,9 @@ use vaultquake_cluster::machine::{describe, own_program};
 use vaultquake_cluster::sandbox::{enter, keep_no_dumps};
 use vaultquake_model::error::Result;
 
-fn own_command(words: &[&str]) -> Result<Command> {
+fn own_command(arguments: &[&str]) -> Result<Command> {
     let mut command = Command::new(own_program()?);
-    command.args(words).args(verbosity_flag());
+    command.args(arguments).args(verbosity_flag());
     Ok(command)
 }
 

@@ -69,14 +69,14 @@ pub enum Step {
 
 /// How many drills may run at once.
 #[derive(Clone, Copy)]
-pub struct Places {
+pub struct Slots {
     pub most: u16,
     pub now: u16,
     full_windows: u8,
     calm_windows: u8,
 }
 
-impl Places {
+impl Slots {
     pub fn at_most(most: u16) -> Self {
         Self { most, now: most, full_windows: 0, calm_windows: 0 }
     }
@@ -119,13 +119,13 @@ impl Places {
 
 /// How long drills of these lengths take, if each starts as soon as one of `at_once` places is free.
 pub fn time_for(lengths: impl IntoIterator<Item = Duration>, at_once: u16) -> Duration {
-    let mut places = vec![Duration::ZERO; usize::from(at_once.max(1))];
+    let mut slots = vec![Duration::ZERO; usize::from(at_once.max(1))];
     for (length, earlier) in lengths.into_iter().zip(0..) {
-        if let Some(free) = places.iter_mut().min() {
+        if let Some(free) = slots.iter_mut().min() {
             *free = (*free).max(WINDOW * earlier) + length;
         }
     }
-    places.into_iter().max().unwrap_or_default()
+    slots.into_iter().max().unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -140,9 +140,9 @@ mod tests {
 
     #[test]
     fn a_machine_that_stays_full_loses_a_place_until_it_is_calm() {
-        let mut places = Places::at_most(4);
+        let mut slots = Slots::at_most(4);
         let mut after = |windows, busy_share, running| {
-            (0..windows).map(|_| places.step(busy_share, running)).collect::<Vec<_>>().pop().unwrap()
+            (0..windows).map(|_| slots.step(busy_share, running)).collect::<Vec<_>>().pop().unwrap()
         };
         assert_eq!(
             [after(1, 0.5, 3), after(1, 0.8, 3), after(1, 0.5, 4)],

@@ -69,7 +69,7 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
         terminal.line(&format!(
             "{how}: fails with {}: {}",
             faults(smallest.steps.len()),
-            words(&smallest.steps)
+            describe_steps(&smallest.steps)
         ));
         // Written after every step, so that an interrupted search keeps its result.
         unwritten = keep(smallest, None).err();
@@ -82,8 +82,8 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
         return Err(CommandError::setup(error));
     }
     let exit = report_result(&shrunk, &rows, steps.len(), &keep, options.tries);
-    if let Some(doubt) = doubt(&outcomes) {
-        outln!("{doubt}");
+    if let Some(uncertainty) = uncertainty_of(&outcomes) {
+        outln!("{uncertainty}");
     }
     Ok(if interrupts.caught() { Exit::Interrupted } else { exit })
 }
@@ -145,7 +145,7 @@ fn report_result(
         smallest.rate.words(),
         rows.join(", ")
     );
-    smallest.steps.iter().for_each(|step| outln!("  {}", words(std::slice::from_ref(step))));
+    smallest.steps.iter().for_each(|step| outln!("  {}", describe_steps(std::slice::from_ref(step))));
     match keep(smallest, Some(shrunk)) {
         Ok(path) => {
             outln!("repeat it: vaultquake run {}", path.display());
@@ -159,7 +159,7 @@ fn faults(count: usize) -> String {
     if count == 1 { "1 fault".to_owned() } else { format!("{count} faults") }
 }
 
-fn words(steps: &[Step]) -> String {
+fn describe_steps(steps: &[Step]) -> String {
     let word = |step: &Step| {
         let held = step.heal_after.map(|held| format!(" for {held}")).unwrap_or_default();
         format!("{} {}{held}", step.fault, step.target)
@@ -208,7 +208,7 @@ impl Search<'_> {
         }
         let stop = Stop::default();
         let _registered = self.interrupts.register(&stop)?;
-        self.terminal.line(&format!("trying {}: {}", faults(steps.len()), words(steps)));
+        self.terminal.line(&format!("trying {}: {}", faults(steps.len()), describe_steps(steps)));
         let outcome = self.run(steps, &stop).unwrap_or_else(|reason| {
             self.terminal.line(&format!("the run could not be completed: {reason}"));
             Outcome::Unclear
@@ -251,7 +251,7 @@ impl Search<'_> {
 }
 
 /// A fault counts as needed if the runs without it did not fail. An undecided run does not show that.
-fn doubt(outcomes: &[Outcome]) -> Option<String> {
+fn uncertainty_of(outcomes: &[Outcome]) -> Option<String> {
     let verdict = |outcome: &Outcome| match outcome {
         Outcome::Fails => Verdict::Fail,
         Outcome::Holds => Verdict::Pass,
@@ -263,11 +263,15 @@ fn doubt(outcomes: &[Outcome]) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Outcome, doubt};
+    use super::{Outcome, uncertainty_of};
 
     #[test]
     fn undecided_runs_do_not_count_as_runs_that_held() {
-        assert_eq!(doubt(&[Outcome::Fails, Outcome::Holds]), None);
-        assert!(doubt(&[Outcome::Fails, Outcome::Unclear]).unwrap().starts_with("1 of 2 runs is undecided"));
+        assert_eq!(uncertainty_of(&[Outcome::Fails, Outcome::Holds]), None);
+        assert!(
+            uncertainty_of(&[Outcome::Fails, Outcome::Unclear])
+                .unwrap()
+                .starts_with("1 of 2 runs is undecided")
+        );
     }
 }

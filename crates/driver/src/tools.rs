@@ -25,7 +25,7 @@ pub trait Tools: Sync {
     fn case_ids(&self) -> Vec<&'static str>;
 
     /// The names of the laws of `conform --explore`, which an accept file can name.
-    fn law_names(&self) -> Vec<&'static str>;
+    fn invariant_names(&self) -> Vec<&'static str>;
 }
 
 static TOOLS: OnceLock<&'static dyn Tools> = OnceLock::new();

@@ -107,11 +107,11 @@ pub(crate) fn show_plan<'s>(scenarios: impl Iterator<Item = (&'s LoadedScenario,
     for (LoadedScenario { scenario, twin, .. }, has_processes) in scenarios {
         let mut placed = scenario.clone();
         twin.place(&mut placed, has_processes, &twin.named_server());
-        let own = placed.deployment.provenance.unwrap_or_default();
-        match groups.iter_mut().find(|(other, _)| *other == own) {
+        let provenance = placed.deployment.provenance.unwrap_or_default();
+        match groups.iter_mut().find(|(other, _)| *other == provenance) {
             Some((_, names)) if names.last() == Some(&&*scenario.name) => {}
             Some((_, names)) => names.push(&scenario.name),
-            None => groups.push((own, vec![&scenario.name])),
+            None => groups.push((provenance, vec![&scenario.name])),
         }
     }
     for (twin, names) in &groups {

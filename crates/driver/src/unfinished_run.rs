@@ -43,8 +43,8 @@ mod tests {
 
     #[test]
     fn a_run_without_an_end_is_never_a_pass_and_gets_no_result() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::make(place.path()).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::make(directory.path()).unwrap();
         let run = kill_run().build();
         let entries = run.journal.iter().filter(|entry| entry.event != Event::Ended);
         let journal: String = entries.map(|entry| format!("{}\n", serde_json::json!(entry))).collect();
@@ -55,7 +55,7 @@ mod tests {
         let page = || {
             assert_eq!(report(&folder).unwrap().result.verdict, Verdict::Inconclusive);
             assert!(!folder.result_json().exists());
-            fs::read_to_string(place.path().join("report.html")).unwrap()
+            fs::read_to_string(directory.path().join("report.html")).unwrap()
         };
         let lock = File::create(folder.lock()).unwrap();
         lock.lock().unwrap();

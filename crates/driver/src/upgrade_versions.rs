@@ -103,8 +103,8 @@ pub fn version_before(to: &str) -> Result<String, CommandError> {
     let here = platform();
     let known: Vec<_> =
         OFFICIAL.iter().filter(|pin| pin.platform == here && pin.product == product).collect();
-    let place = known.iter().position(|pin| pin.version == version).ok_or_else(unknown)?;
-    let before = place.checked_sub(1).and_then(|place| known.get(place)).ok_or_else(unknown)?;
+    let index = known.iter().position(|pin| pin.version == version).ok_or_else(unknown)?;
+    let before = index.checked_sub(1).and_then(|index| known.get(index)).ok_or_else(unknown)?;
     Ok(format!("{product}@{}", before.version))
 }
 

@@ -46,14 +46,14 @@ mod tests {
 
     #[test]
     fn the_check_creates_no_folder_and_reports_one_that_cannot_be_created() {
-        let place = tempfile::tempdir().unwrap();
-        let out = place.path().join("not/there/yet");
+        let folder = tempfile::tempdir().unwrap();
+        let out = folder.path().join("not/there/yet");
         check_out(&out).unwrap();
-        assert_eq!(fs::read_dir(place.path()).unwrap().count(), 0);
-        fs::write(place.path().join("taken"), "a file").unwrap();
-        std::os::unix::fs::symlink("nowhere", place.path().join("astray")).unwrap();
+        assert_eq!(fs::read_dir(folder.path()).unwrap().count(), 0);
+        fs::write(folder.path().join("taken"), "a file").unwrap();
+        std::os::unix::fs::symlink("nowhere", folder.path().join("astray")).unwrap();
         for below in ["taken", "taken/below", "astray"] {
-            let reason = check_out(&place.path().join(below)).unwrap_err().to_string();
+            let reason = check_out(&folder.path().join(below)).unwrap_err().to_string();
             assert!(reason.contains(below) && reason.ends_with("--out DIR"), "{reason}");
         }
     }

@@ -218,8 +218,8 @@ mod tests {
 
     #[test]
     fn a_sheet_can_only_worsen_the_verdict_and_a_broken_one_allows_no_pass() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::at(place.path());
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(directory.path());
         let result = judge(&kill_run().build());
         let with = |sheet: &str, verdict| {
             folder.write_whole(REHEARSAL_JSON, sheet.as_bytes()).unwrap();
@@ -232,8 +232,8 @@ mod tests {
 
     #[test]
     fn a_secret_in_a_report_is_a_failure_of_the_harness() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::at(place.path());
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(directory.path());
         std::fs::create_dir(folder.private()).unwrap();
         let run = kill_run().build();
         let judged = |text: &str| {
@@ -251,16 +251,16 @@ mod tests {
 
     #[test]
     fn a_read_only_folder_is_judged_too() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::at(place.path());
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(directory.path());
         let run = kill_run().build();
         folder.write_whole("run.json", &serde_json::to_vec(&run.info).unwrap()).unwrap();
         std::fs::write(folder.journal(), "").unwrap();
         std::fs::write(folder.history(), "").unwrap();
         assert_eq!(recheck(&folder).unwrap().unsaved, None);
         // A folder with the name of the file: not even root can write over it.
-        std::fs::remove_file(place.path().join("recheck.json")).unwrap();
-        std::fs::create_dir_all(place.path().join("recheck.json/x")).unwrap();
+        std::fs::remove_file(directory.path().join("recheck.json")).unwrap();
+        std::fs::create_dir_all(directory.path().join("recheck.json/x")).unwrap();
         let judged = recheck(&folder).unwrap();
         assert!(judged.unsaved.unwrap().contains("recheck.json"));
     }

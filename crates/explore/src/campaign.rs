@@ -2,11 +2,11 @@
 
 use crate::case::Case;
 use crate::cluster::Launcher;
-use crate::coverage::Tally;
+use crate::coverage::CoverageTally;
 use crate::description::Description;
 use crate::differences::Differences;
 use crate::generator::{Generator, Repertoire};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::player::{Player, Responses};
 use crate::reproduction::{self, narrative};
 use crate::response::redacted;
@@ -92,14 +92,14 @@ struct Confirmed {
 #[derive(Default)]
 struct Record {
     sequences: usize,
-    tally: Tally,
+    tally: CoverageTally,
     /// The outcome of each case that was tried for an id.
     suspicions: BTreeMap<String, Vec<SuspicionStatus>>,
     errors: Vec<String>,
 }
 
 #[derive(Default)]
-struct State {
+struct CampaignState {
     records: Vec<Record>,
     to_shrink: Vec<Confirmed>,
     finished: Vec<Confirmed>,
@@ -116,7 +116,7 @@ struct Campaign<'a> {
     /// It repeats, with other requests.
     rota: Vec<Turn>,
     next: AtomicUsize,
-    state: Mutex<State>,
+    state: Mutex<CampaignState>,
 }
 
 /// To be called in the sandbox. Writes the scripts and scenarios of the findings into the plan's folder.
@@ -141,8 +141,10 @@ pub fn explore(plan: &Plan, progress: &(dyn Fn(&str) + Sync)) -> Result<Explorat
     if rota.is_empty() {
         bail!("the server has no operation in these areas");
     }
-    let state =
-        Mutex::new(State { records: apis.iter().map(|_| Record::default()).collect(), ..State::default() });
+    let state = Mutex::new(CampaignState {
+        records: apis.iter().map(|_| Record::default()).collect(),
+        ..CampaignState::default()
+    });
     let campaign = Campaign { plan, progress, began, apis, shared, rota, next: AtomicUsize::new(0), state };
     std::thread::scope(|scope| {
         let campaign = &campaign;
@@ -169,7 +171,7 @@ pub fn explore(plan: &Plan, progress: &(dyn Fn(&str) + Sync)) -> Result<Explorat
 }
 
 impl Campaign<'_> {
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, CampaignState> {
         self.state.lock().unwrap()
     }
 
@@ -225,7 +227,7 @@ impl Campaign<'_> {
             set_up_until: None,
             diverged: Default::default(),
             suspects: Vec::new(),
-            tally: Tally::default(),
+            tally: CoverageTally::default(),
         };
         sequence::run(&mut session, theme, self.time_at(EXPLORE_UNTIL));
         let Session {
@@ -246,10 +248,10 @@ impl Campaign<'_> {
         let record = &mut state.records[server];
         record.sequences += 1;
         record.tally.add(tally);
-        record.errors.extend(breakdown.map(|why| format!("{name}: {}", redacted(&why))));
+        record.errors.extend(breakdown.map(|reason| format!("{name}: {}", redacted(&reason))));
         drop(state);
         for case in suspects {
-            self.confirm(server, &case, has_panicked && case.law == Law::Responds, launchers);
+            self.confirm(server, &case, has_panicked && case.invariant == Invariant::Responds, launchers);
         }
         if is_compared {
             let differences =
@@ -322,7 +324,8 @@ impl Campaign<'_> {
 
     fn finish(self, areas: &[&Area]) -> Result<Exploration> {
         let Self { plan, apis, .. } = self;
-        let State { records, to_shrink, mut finished, differences } = self.state.into_inner().unwrap();
+        let CampaignState { records, to_shrink, mut finished, differences } =
+            self.state.into_inner().unwrap();
         let mut servers = Vec::new();
         for ((record, api), subject) in records.into_iter().zip(&apis).zip(&plan.subjects) {
             let confirmed = api.knowledge.confirmed.lock().unwrap();
@@ -343,18 +346,18 @@ impl Campaign<'_> {
         }
         finished.extend(to_shrink);
         finished.sort_by_key(|finding| {
-            (finding.server, finding.known.is_some(), finding.case.law, finding.case.id())
+            (finding.server, finding.known.is_some(), finding.case.invariant, finding.case.id())
         });
         for (Confirmed { server, case, evidence, known, is_shrunk, on_other_server }, number) in
             finished.into_iter().zip(1..)
         {
-            let folder = format!("findings/{number}-{}", case.law.name());
+            let folder = format!("findings/{number}-{}", case.invariant.name());
             reproduction::write(&plan.folder.join(&folder), &case, &evidence, &servers[server].server)?;
             let observed = narrative::observation(&case, &evidence);
             let steps = narrative::steps(&case, &evidence);
             let finding = Finding {
                 id: case.id(),
-                law: case.law,
+                invariant: case.invariant,
                 observed,
                 steps,
                 is_shrunk,

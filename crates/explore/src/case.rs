@@ -1,7 +1,7 @@
 //! A suspected violation: steps, and the conditions under which their responses break a law.
 
 use crate::cluster::{Launcher, Topology};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::player::{Player, Responses};
 use crate::request::{Action, Argument, Event, Reference, Role, Step, StepId};
 use crate::response::{is_same, normal};
@@ -73,7 +73,7 @@ pub enum Order {
 
 #[derive(Clone, Debug)]
 pub struct Case {
-    pub law: Law,
+    pub invariant: Invariant,
     /// What the finding is about, such as a path and a field. With the law it is the finding's id.
     pub subject: String,
     pub steps: Vec<Step>,
@@ -94,9 +94,9 @@ pub struct Case {
 }
 
 impl Case {
-    pub fn new(law: Law, subject: impl ToString) -> Self {
+    pub fn new(law: Invariant, subject: impl ToString) -> Self {
         Self {
-            law,
+            invariant: law,
             subject: subject.to_string(),
             steps: Vec::new(),
             set_up_until: StepId(0),
@@ -125,7 +125,7 @@ impl Case {
     }
 
     pub fn id(&self) -> String {
-        format!("{}: {}", self.law.name(), self.subject)
+        format!("{}: {}", self.invariant.name(), self.subject)
     }
 
     pub fn essential_steps(&self) -> BTreeSet<StepId> {
@@ -179,7 +179,10 @@ impl Case {
         }
         match player.breakdown {
             // Without its orders, a race proves nothing.
-            Some(reason) if !player.has_panicked && (evidence.is_none() || self.law == Law::Serializable) => {
+            Some(reason)
+                if !player.has_panicked
+                    && (evidence.is_none() || self.invariant == Invariant::Serializable) =>
+            {
                 Err(reason.into())
             }
             _ => Ok(evidence),

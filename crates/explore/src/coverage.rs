@@ -1,7 +1,7 @@
 //! What the sequences have reached.
 
 use crate::description::Description;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Operation, Request};
 use crate::response::Response;
 use crate::result::{Coverage, Share};
@@ -9,16 +9,16 @@ use crate::vocabulary::{Area, VOCABULARY};
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Default)]
-pub struct Tally {
+pub struct CoverageTally {
     requests: usize,
-    checks: BTreeMap<Law, usize>,
+    checks: BTreeMap<Invariant, usize>,
     /// With the fields that a successful request had.
     succeeded: BTreeMap<Operation, BTreeSet<String>>,
     refusals: BTreeMap<Operation, Response>,
 }
 
-impl Tally {
-    pub fn checked(&mut self, law: Law) {
+impl CoverageTally {
+    pub fn checked(&mut self, law: Invariant) {
         *self.checks.entry(law).or_default() += 1;
     }
 

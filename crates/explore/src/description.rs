@@ -95,7 +95,7 @@ impl Description {
 
 fn fields(document: &Value, item: &Value, entry: &Value) -> BTreeMap<String, Field> {
     let schema = &entry["requestBody"]["content"]["application/json"]["schema"];
-    let referenced = schema["$ref"].as_str().and_then(|place| document.pointer(place.strip_prefix('#')?));
+    let referenced = schema["$ref"].as_str().and_then(|pointer| document.pointer(pointer.strip_prefix('#')?));
     let body = referenced.unwrap_or(schema);
     let of_body = body["properties"].as_object().into_iter().flatten().map(|(name, schema)| {
         let is_required = body["required"].as_array().is_some_and(|names| names.contains(&json!(name)));

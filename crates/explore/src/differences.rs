@@ -3,7 +3,7 @@
 use crate::certificate;
 use crate::cluster::{Launcher, Topology};
 use crate::description::Description;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::player::{Player, Responses};
 use crate::reproduction::narrative::request_line;
 use crate::request::{Operation, Request, Step, StepId};
@@ -107,8 +107,8 @@ impl Differences {
             return self.note((kind, cause, operation.clone()), (request_line(request), [ours, theirs]));
         }
         let leaves = responses.map(|runs| runs.map(leaves));
-        for place in leaves.iter().flatten().flat_map(BTreeMap::keys).collect::<BTreeSet<_>>() {
-            let values = leaves.each_ref().map(|runs| runs.each_ref().map(|leaves| leaves.get(place)));
+        for pointer in leaves.iter().flatten().flat_map(BTreeMap::keys).collect::<BTreeSet<_>>() {
+            let values = leaves.each_ref().map(|runs| runs.each_ref().map(|leaves| leaves.get(pointer)));
             // If a whole object is missing, that is the cause, and not each of its fields.
             let is_everywhere = |keys: &[String]| {
                 leaves.iter().flatten().all(|run| {
@@ -116,8 +116,8 @@ impl Differences {
                 })
             };
             let depth =
-                (1..place.len()).find(|&depth| !is_everywhere(&place[..depth])).unwrap_or(place.len());
-            let name = general(&redacted(&place[depth - 1]));
+                (1..pointer.len()).find(|&depth| !is_everywhere(&pointer[..depth])).unwrap_or(pointer.len());
+            let name = general(&redacted(&pointer[depth - 1]));
             let (kind, cause) = match values {
                 [[None, None], [Some(_), Some(_)]] => (DifferenceKind::Field, format!("{name} appears")),
                 [[Some(_), Some(_)], [None, None]] => (DifferenceKind::Field, format!("{name} is gone")),
@@ -129,7 +129,8 @@ impl Differences {
                 _ => continue,
             };
             let values = values.map(|[value, _]| value.map_or("nothing".to_owned(), shown));
-            if kind == DifferenceKind::Field || !VOCABULARY.excepts(Law::NodesAgree, operation, "data") {
+            if kind == DifferenceKind::Field || !VOCABULARY.excepts(Invariant::NodesAgree, operation, "data")
+            {
                 self.note((kind, cause, operation.clone()), (request_line(request), values));
             }
         }
@@ -156,8 +157,9 @@ impl Differences {
                 let causes = match theirs.0.get(operation) {
                     None => vec![format!("operations are {change}")],
                     Some(other) => {
-                        let own = signature.fields.keys().filter(|name| !other.fields.contains_key(*name));
-                        own.map(|name| format!("{name} is {change}")).collect()
+                        let only_here =
+                            signature.fields.keys().filter(|name| !other.fields.contains_key(*name));
+                        only_here.map(|name| format!("{name} is {change}")).collect()
                     }
                 };
                 for cause in causes {
@@ -235,13 +237,13 @@ fn leaves(response: &Response) -> BTreeMap<Vec<String>, Value> {
     let parts = ["data", "auth", "wrap_info", "warnings", "lease_duration", "renewable"];
     let mut open = Vec::from(parts.map(|part| (vec![part.to_owned()], normal(response.at(&[part])))));
     let mut leaves = BTreeMap::new();
-    while let Some((place, value)) = open.pop() {
+    while let Some((pointer, value)) = open.pop() {
         match value.as_str().and_then(certificate::fields).unwrap_or(value) {
             Value::Null => {}
             Value::Object(entries) => {
-                open.extend(entries.into_iter().map(|(key, value)| ([&place[..], &[key]].concat(), value)))
+                open.extend(entries.into_iter().map(|(key, value)| ([&pointer[..], &[key]].concat(), value)))
             }
-            value => drop(leaves.insert(place, value)),
+            value => drop(leaves.insert(pointer, value)),
         }
     }
     leaves

@@ -1,7 +1,7 @@
 //! Two requests at once must end as one of their orders would. The server itself shows what each order gives.
 
 use crate::case::{Case, Condition, Order};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::player::Responses;
 use crate::request::{Action, Method, Operation, Reference, Request, Role, Step, StepId};
 use crate::response::{NO_RESPONSE, Response, is_same};
@@ -62,7 +62,7 @@ fn draw(session: &mut Session) -> Option<Case> {
     }
     let mut names = [operation.to_string(), rival.to_string()];
     names.sort();
-    let mut case = Case::new(Law::Serializable, names.join(" and "));
+    let mut case = Case::new(Invariant::Serializable, names.join(" and "));
     let reads = generator.views_near(&first);
     let mounts = &generator.repertoire.area.mounts;
     let mut undo = Vec::new();
@@ -105,7 +105,7 @@ fn try_pair(session: &mut Session, mut case: Case) -> Option<()> {
     let observed: Vec<_> =
         pair.into_iter().chain(case.steps.iter().filter(is_read).map(|step| step.id)).collect();
     for race in races {
-        session.tally.checked(Law::Serializable);
+        session.tally.checked(Invariant::Serializable);
         let statuses = pair.map(|step| Condition::as_seen(step.at(&["status"]), &race));
         let is_dropped = |responses: &Responses| {
             pair.iter()
@@ -113,7 +113,7 @@ fn try_pair(session: &mut Session, mut case: Case) -> Option<()> {
                 .any(|response| response.status() == NO_RESPONSE)
         };
         if is_dropped(&race) && !earlier.iter().any(is_dropped) {
-            case.law = Law::Responds;
+            case.invariant = Invariant::Responds;
         } else if accepted(&race) == [true, true]
             && let [Some(first), Some(second)] =
                 [0, 1].map(|order| witness(&observed, &race, [&earlier[order], &later[order]]))

@@ -1,6 +1,6 @@
 //! An exploration for the terminal, as a page, as Markdown and for JUnit.
 
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::reproduction::narrative::name;
 use crate::result::{Comparison, Coverage, DifferenceKind, Exploration, Finding, ServerResult, Share};
 use crate::vocabulary::VOCABULARY;
@@ -39,10 +39,10 @@ pub fn junit(result: &Exploration) -> String {
                 detail: lines.join("\n"),
             });
         };
-        for law in Law::ALL {
+        for law in Invariant::ALL {
             let broken: Vec<_> = server
                 .new_findings()
-                .filter(|finding| finding.law == law)
+                .filter(|finding| finding.invariant == law)
                 .map(|finding| finding.id.clone())
                 .collect();
             if !broken.is_empty() {
@@ -53,12 +53,12 @@ pub fn junit(result: &Exploration) -> String {
                 check(law.name(), Verdict::Inconclusive, false, vec!["never checked".into()]);
             }
         }
-        let doubts = server.doubts();
+        let uncertainties = server.uncertainties();
         check(
             "coverage",
-            if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive },
+            if uncertainties.is_empty() { Verdict::Pass } else { Verdict::Inconclusive },
             true,
-            doubts,
+            uncertainties,
         );
     }
     junit_of_checks("exploration", &checks)
@@ -127,7 +127,7 @@ fn summary(server: &ServerResult) -> Block {
         )),
         (!server.unconfirmed.is_empty()).then(|| Normal
             .text(format!("Suspicions that no fresh cluster confirmed: {}.", server.unconfirmed.len()))),
-        list(server.doubts()),
+        list(server.uncertainties()),
     ]
 }
 
@@ -143,8 +143,8 @@ fn brief(server: &ServerResult) -> Block {
 
 fn details(server: &ServerResult) -> Block {
     let coverage = &server.coverage;
-    let laws = Law::ALL.map(|law| {
-        let findings = server.findings.iter().filter(|finding| finding.law == law).count();
+    let laws = Invariant::ALL.map(|law| {
+        let findings = server.findings.iter().filter(|finding| finding.invariant == law).count();
         row![
             Text::from(law.name()) + " " + Style::Muted.text(law.sentence()),
             coverage.checks.get(&law).unwrap_or(&0).to_string(),

@@ -281,7 +281,7 @@ pub enum Event {
 }
 
 impl Event {
-    pub fn words(self) -> &'static str {
+    pub fn description(self) -> &'static str {
         match self {
             Self::Restart => "restart all nodes",
             Self::Failover => "let the leader step down",

@@ -110,8 +110,8 @@ pub fn normal(value: &Value) -> Value {
 /// The first place in which two values differ, as the keys below them and both values there.
 pub fn first_difference<'v>(a: &'v Value, b: &'v Value) -> (String, &'v Value, &'v Value) {
     if let Some((ours, theirs)) = a.as_array().zip(b.as_array()).filter(|(a, b)| a.len() == b.len()) {
-        let odd_one = |own: &'v [Value], other: &[Value]| {
-            own.iter().find(|item| !other.iter().any(|it| is_same(item, it)))
+        let odd_one = |items: &'v [Value], other: &[Value]| {
+            items.iter().find(|item| !other.iter().any(|it| is_same(item, it)))
         };
         if let Some((a, b)) = odd_one(ours, theirs).zip(odd_one(theirs, ours)).filter(|(a, _)| a.is_object())
         {

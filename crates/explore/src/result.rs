@@ -1,6 +1,6 @@
 //! The result of an exploration, which is `exploration.json`.
 
-use crate::law::Law;
+use crate::invariant::Invariant;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use vaultquake_model::{Server, Verdict};
@@ -35,7 +35,7 @@ pub struct ServerResult {
 #[derive(Default, Serialize, Deserialize)]
 pub struct Coverage {
     pub requests: usize,
-    pub checks: BTreeMap<Law, usize>,
+    pub checks: BTreeMap<Invariant, usize>,
     pub operations: Share,
     pub fields: Share,
     /// With the last response to each.
@@ -60,7 +60,8 @@ impl Share {
 #[derive(Serialize, Deserialize)]
 pub struct Finding {
     pub id: String,
-    pub law: Law,
+    #[serde(rename = "law")]
+    pub invariant: Invariant,
     /// What the responses showed.
     pub observed: String,
     /// Each step with its outcome.
@@ -127,40 +128,41 @@ impl ServerResult {
     }
 
     /// Why the absence of new findings is no pass.
-    pub fn doubts(&self) -> Vec<String> {
-        let mut doubts = Vec::new();
+    pub fn uncertainties(&self) -> Vec<String> {
+        let mut uncertainties = Vec::new();
         if self.coverage.operations.percent() < OPERATIONS_PERCENT_MIN {
-            doubts.push(format!(
+            uncertainties.push(format!(
                 "Less than {OPERATIONS_PERCENT_MIN} % of the operations succeeded. Give more time with \
                  --for."
             ));
         }
         // The other laws do not apply to every area.
-        for law in [Law::Survives, Law::NodesAgree, Law::Serializable] {
+        for law in [Invariant::Survives, Invariant::NodesAgree, Invariant::Serializable] {
             if !self.coverage.checks.contains_key(&law) {
-                doubts.push(format!("The law {} was never checked. Give more time with --for.", law.name()));
+                uncertainties
+                    .push(format!("The law {} was never checked. Give more time with --for.", law.name()));
             }
         }
         if 10 * self.errors.len() > self.sequences
             && let Some(error) = self.errors.first()
         {
-            doubts.push(format!("{} sequences could not be run: {error}", self.errors.len()));
+            uncertainties.push(format!("{} sequences could not be run: {error}", self.errors.len()));
         }
-        doubts.extend(self.unconfirmed.iter().filter_map(|Suspicion { id, status }| match status {
+        uncertainties.extend(self.unconfirmed.iter().filter_map(|Suspicion { id, status }| match status {
             SuspicionStatus::NotReproduced => None,
             SuspicionStatus::NotReplayed => {
                 Some(format!("A suspicion could not be replayed in the time: {id}"))
             }
             SuspicionStatus::PanickedOnce => Some(format!("The server panicked, but not in a replay: {id}")),
         }));
-        doubts
+        uncertainties
     }
 }
 
 pub fn verdict(servers: &[ServerResult]) -> Verdict {
     if servers.iter().any(|server| server.new_findings().next().is_some()) {
         Verdict::Fail
-    } else if servers.iter().any(|server| !server.doubts().is_empty()) {
+    } else if servers.iter().any(|server| !server.uncertainties().is_empty()) {
         Verdict::Inconclusive
     } else {
         Verdict::Pass
@@ -172,7 +174,7 @@ mod tests {
     use super::*;
 
     fn verdict_after(edit: impl FnOnce(&mut ServerResult)) -> Verdict {
-        let checks = Law::ALL.map(|law| (law, 1)).into();
+        let checks = Invariant::ALL.map(|law| (law, 1)).into();
         let mut result = ServerResult {
             server: Server { product: "vault".into(), version: "2.0.1".into() },
             sequences: 5,
@@ -194,7 +196,7 @@ mod tests {
             suspecting(SuspicionStatus::NotReplayed),
             suspecting(SuspicionStatus::PanickedOnce),
             verdict_after(|result| result.coverage.operations.reached = 7),
-            verdict_after(|result| result.coverage.checks.retain(|law, _| *law != Law::NodesAgree)),
+            verdict_after(|result| result.coverage.checks.retain(|law, _| *law != Invariant::NodesAgree)),
             verdict_after(|result| result.errors.push("no cluster".into())),
         ];
         assert_eq!(doubtful, [Verdict::Inconclusive; 5]);

@@ -34,12 +34,12 @@ pub fn rota(repertoires: &[&[Repertoire]], seed: u64) -> Vec<Turn> {
     visits.sort_by_key(|(source, ..)| *source != SHARED);
     let mut turns = Vec::new();
     for lap in 0..LAPS {
-        for (place, &(source, area, part)) in visits.iter().enumerate() {
+        for (index, &(source, area, part)) in visits.iter().enumerate() {
             let is_compared = source == SHARED;
             let (server, theme) = match (is_compared, lap) {
-                (true, 0) => (place % 2, Theme::Sweep(part)),
-                (true, _) => (place % 2, Theme::Plain),
-                (false, _) => (source, theme(lap, place, part)),
+                (true, 0) => (index % 2, Theme::Sweep(part)),
+                (true, _) => (index % 2, Theme::Plain),
+                (false, _) => (source, theme(lap, index, part)),
             };
             turns.push(Turn { server, area, theme, is_compared });
         }
@@ -49,13 +49,13 @@ pub fn rota(repertoires: &[&[Repertoire]], seed: u64) -> Vec<Turn> {
 
 /// The first five laps give every area the four themes that find most, and one of the others. Neighbours get
 /// different themes, so that one cluster works while another waits.
-fn theme(lap: usize, place: usize, part: Part) -> Theme {
+fn theme(lap: usize, index: usize, part: Part) -> Theme {
     use Theme::{Absence, LifeCycle, Move, Namespace, Race, Restart, Restore, Sweep};
-    let other = |turn: usize| [Restore, Move, Absence, Restart][(place + turn) % 4];
+    let other = |turn: usize| [Restore, Move, Absence, Restart][(index + turn) % 4];
     match lap {
-        0 | 1 => [Sweep(part), LifeCycle(part)][(lap + place) % 2],
-        2..=4 => [Race([OneNode, TwoNodes][place % 2]), Namespace, other(0)][(lap + place) % 3],
-        5 => Race([TwoNodes, OneNode][place % 2]),
+        0 | 1 => [Sweep(part), LifeCycle(part)][(lap + index) % 2],
+        2..=4 => [Race([OneNode, TwoNodes][index % 2]), Namespace, other(0)][(lap + index) % 3],
+        5 => Race([TwoNodes, OneNode][index % 2]),
         _ => other(lap),
     }
 }

@@ -1,10 +1,10 @@
 //! One sequence on one cluster: the steps so far, and what the laws suspect.
 
 use crate::case::{Case, Condition, Relation};
-use crate::coverage::Tally;
+use crate::coverage::CoverageTally;
 use crate::description::Description;
 use crate::generator::Generator;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::player::Player;
 use crate::request::{Action, Event, Operation, Request, Role, Step, StepId};
 use crate::response::{NO_RESPONSE, Response};
@@ -54,7 +54,7 @@ pub struct Session<'a> {
     /// The families of operations on which the standby has disagreed with the leader.
     pub diverged: BTreeSet<String>,
     pub suspects: Vec<Case>,
-    pub tally: Tally,
+    pub tally: CoverageTally,
 }
 
 impl Session<'_> {
@@ -68,14 +68,15 @@ impl Session<'_> {
         self.steps.push(step);
         if let Some(response) = self.player.responses.get(id) {
             if response.status() == NO_RESPONSE {
-                self.suspect(Case::new(Law::Responds, subject.to_string()).given(&[id]));
+                self.suspect(Case::new(Invariant::Responds, subject.to_string()).given(&[id]));
             } else if response.is_internal_error() && is_at_leader {
                 let error = Condition::as_seen(id.at(&["errors"]), &self.player.responses);
                 self.suspect(
-                    Case::new(Law::Responds, format!("{} fails internally", subject.to_string())).when(error),
+                    Case::new(Invariant::Responds, format!("{} fails internally", subject.to_string()))
+                        .when(error),
                 );
             }
-            self.tally.checked(Law::Responds);
+            self.tally.checked(Invariant::Responds);
         }
         id
     }
@@ -129,7 +130,7 @@ impl Session<'_> {
     }
 
     pub fn cause(&mut self, event: Event) -> StepId {
-        let subject = format!("{} ({})", event.words(), self.generator.repertoire.area.name);
+        let subject = format!("{} ({})", event.description(), self.generator.repertoire.area.name);
         self.play(Action::Event(event), &subject)
     }
 
@@ -172,7 +173,7 @@ impl Session<'_> {
 
     /// The parts in which two reads differ, without those that are known to differ by nature or by the
     /// manual.
-    pub fn differences(&self, law: Law, first: &Exchange, second: &Exchange) -> Vec<Vec<String>> {
+    pub fn differences(&self, law: Invariant, first: &Exchange, second: &Exchange) -> Vec<Vec<String>> {
         let operation = &first.request.operation;
         let mut parts = first.response.differences(&second.response);
         parts.retain(|keys| {

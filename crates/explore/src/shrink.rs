@@ -2,7 +2,7 @@
 //! first.
 
 use crate::case::Case;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::player::Responses;
 use crate::request::{Action, Event, Method, Request, Role, Step, StepId};
 use crate::vocabulary::VOCABULARY;
@@ -110,7 +110,7 @@ pub fn shrink(case: &mut Case, still_fails: &mut dyn FnMut(&Case) -> Option<bool
         Some(false)
     };
     let essential = case.essential_steps();
-    let is_about_nodes = case.law == Law::NodesAgree;
+    let is_about_nodes = case.invariant == Invariant::NodesAgree;
     let on_leader = |id, request: &mut Request| {
         if !is_about_nodes || !essential.contains(&id) {
             request.node = Role::Leader;
@@ -178,7 +178,7 @@ mod tests {
     proptest::proptest! {
         #[test]
         fn only_the_causes_and_what_they_take_remain(causes in proptest::collection::btree_set(1..59usize, 0..4)) {
-            let mut case = Case::new(Law::Responds, "").given(&[StepId(59)]);
+            let mut case = Case::new(Invariant::Responds, "").given(&[StepId(59)]);
             for id in 0..60 {
                 let mut request = Request::new(Method::Post, "a").with("cause", "x").with("noise", "y");
                 request.token = (id == 59).then(|| StepId(0).at(&["token"]));

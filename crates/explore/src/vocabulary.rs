@@ -1,7 +1,7 @@
 //! What an API description does not say: which values are ordinary, what must exist first, and where a manual
 //! allows what a law forbids. The YAML files beside this one have the data and explain it.
 
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Method, Operation, Request};
 use serde::Deserialize;
 use serde_json::{Map, Value};
@@ -54,8 +54,8 @@ fn fits_operation(pattern: &str, operation: &Operation) -> bool {
 }
 
 pub fn fits_field(pattern: &str, operation: &Operation, field: &str) -> bool {
-    let (name, place) = pattern.split_once('@').unwrap_or((pattern, "*"));
-    fits_glob(name, field) && fits_operation(place, operation)
+    let (name, path_pattern) = pattern.split_once('@').unwrap_or((pattern, "*"));
+    fits_glob(name, field) && fits_operation(path_pattern, operation)
 }
 
 pub type Example = (Operation, Map<String, Value>);
@@ -145,7 +145,8 @@ pub enum Expectation {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Exception {
-    pub laws: Vec<Law>,
+    #[serde(rename = "laws")]
+    pub invariants: Vec<Invariant>,
     pub fields: Patterns,
     pub manual: String,
     pub reason: String,
@@ -166,8 +167,8 @@ impl Vocabulary {
         !request.operation.method.reads() && (upgrades_kv || self.background.fit(&request.operation))
     }
 
-    pub fn excepts(&self, law: Law, operation: &Operation, field: &str) -> bool {
-        let mut exceptions = self.exceptions.iter().filter(|exception| exception.laws.contains(&law));
+    pub fn excepts(&self, law: Invariant, operation: &Operation, field: &str) -> bool {
+        let mut exceptions = self.exceptions.iter().filter(|exception| exception.invariants.contains(&law));
         exceptions.any(|exception| exception.fields.fit_field(operation, field))
     }
 }
@@ -179,8 +180,8 @@ mod tests {
     #[test]
     fn an_exception_covers_only_its_law_and_field() {
         let config = Operation::new(Method::Post, "transit/keys/{name}/config");
-        assert!(VOCABULARY.excepts(Law::ReadsBack, &config, "exportable"));
-        assert!(!VOCABULARY.excepts(Law::ReadsBack, &config, "deletion_allowed"));
-        assert!(!VOCABULARY.excepts(Law::Survives, &config, "exportable"));
+        assert!(VOCABULARY.excepts(Invariant::ReadsBack, &config, "exportable"));
+        assert!(!VOCABULARY.excepts(Invariant::ReadsBack, &config, "deletion_allowed"));
+        assert!(!VOCABULARY.excepts(Invariant::Survives, &config, "exportable"));
     }
 }

@@ -62,7 +62,7 @@ impl Hcl {
         let text = text.trim_start_matches('\u{feff}');
         let is_json = text.trim_start().starts_with('{');
         let mut parser = Parser { length, rest: text, is_json, counted: text, line: 1 };
-        parser.document().map_err(|why| HclError { line: parser.line(), why })
+        parser.document().map_err(|reason| HclError { line: parser.line(), why: reason })
     }
 
     /// The attributes of a block, with their lines. JSON may write a block as a list of blocks.

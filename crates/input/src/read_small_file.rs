@@ -16,7 +16,7 @@ pub struct InputError {
     path: Option<PathBuf>,
     /// Counted from 1; 0 when the problem concerns the whole file.
     line: usize,
-    why: String,
+    reason: String,
 }
 
 impl InputError {
@@ -25,7 +25,7 @@ impl InputError {
     }
 
     pub fn at(path: &Path, line: usize, reason: impl Into<String>) -> Self {
-        Self { path: Some(path.to_owned()), line, why: reason.into() }
+        Self { path: Some(path.to_owned()), line, reason: reason.into() }
     }
 
     /// Why the file could not be read.
@@ -35,16 +35,16 @@ impl InputError {
         }
         let folder = path.ancestors().skip(1).find(|folder| folder.is_dir());
         let below = folder.map(|folder| format!(" below {}", folder.display())).unwrap_or_default();
-        Self { path: None, line: 0, why: format!("there is no such file{below}") }
+        Self { path: None, line: 0, reason: format!("there is no such file{below}") }
     }
 }
 
 impl fmt::Display for InputError {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match (&self.path, self.line) {
-            (None, _) => write!(f, "{}", self.why),
-            (Some(path), 0) => write!(f, "{}: {}", path.display(), self.why),
-            (Some(path), line) => write!(f, "{}:{line}: {}", path.display(), self.why),
+            (None, _) => write!(f, "{}", self.reason),
+            (Some(path), 0) => write!(f, "{}: {}", path.display(), self.reason),
+            (Some(path), line) => write!(f, "{}:{line}: {}", path.display(), self.reason),
         }
     }
 }

@@ -53,9 +53,9 @@ pub fn read_server_config_texts(paths: &[impl AsRef<Path>]) -> Result<Vec<Config
                 continue;
             }
             if texts.len() == FILES_MAX {
-                let why =
+                let reason =
                     format!("a configuration may have at most {FILES_MAX} files; is this the right path?");
-                return Err(InputError::new(given, why));
+                return Err(InputError::new(given, reason));
             }
             seen.push(real);
             texts.push(read(path)?);
@@ -83,8 +83,8 @@ fn files_in(folder: &Path) -> Result<Vec<PathBuf>, InputError> {
     });
     files.sort();
     if files.is_empty() {
-        let why = "a server reads only the `.hcl` and `.json` files of a folder, and this one has none";
-        return Err(InputError::new(folder, why));
+        let reason = "a server reads only the `.hcl` and `.json` files of a folder, and this one has none";
+        return Err(InputError::new(folder, reason));
     }
     Ok(files)
 }

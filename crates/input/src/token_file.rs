@@ -5,7 +5,7 @@ use serde_json::Value;
 use std::path::Path;
 
 /// Where the JSON responses of `operator init` and of logins contain the token.
-const PLACES: [&str; 4] = ["/root_token", "/auth/client_token", "/client_token", "/token"];
+const POINTERS: [&str; 4] = ["/root_token", "/auth/client_token", "/client_token", "/token"];
 /// The names that shells and `.env` files use.
 const VARIABLES: [&str; 2] = ["VAULT_TOKEN", "BAO_TOKEN"];
 /// The labels before the token in the output of `operator init`, as text and as YAML.
@@ -38,7 +38,7 @@ pub fn read_password(path: &Path) -> Result<String, InputError> {
 fn token_of(text: &str) -> Option<String> {
     if text.trim_start().starts_with('{') {
         let response: Value = serde_json::from_str(text).ok()?;
-        return PLACES.iter().find_map(|place| response.pointer(place)?.as_str()).and_then(one_word);
+        return POINTERS.iter().find_map(|pointer| response.pointer(pointer)?.as_str()).and_then(one_word);
     }
     let lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let lines: Vec<&str> = lines.collect();

@@ -47,9 +47,10 @@ impl Address {
         let is_short_for = |short: &str, long: &str| {
             short.contains(|c: char| c.is_ascii_digit()) && long.split('.').next() == Some(short)
         };
-        let own = &self.host;
+        let host = &self.host;
         let others = &other.host;
-        self.port == other.port && (own == others || is_short_for(own, others) || is_short_for(others, own))
+        self.port == other.port
+            && (host == others || is_short_for(host, others) || is_short_for(others, host))
     }
 }
 

@@ -1,7 +1,7 @@
 //! Recognises the configuration of an Agent or a Proxy.
 
 use crate::address::Address;
-use crate::{Client, ClientFiles, Placed, Source};
+use crate::{Client, ClientFiles, Located, Source};
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_input::client_path::is_in;
@@ -34,7 +34,8 @@ pub(crate) fn recognise(source: &Source) -> Option<Result<Client>> {
         }
         Err(error) => {
             let is_hcl = source.file.to_string_lossy().contains(".hcl");
-            let message = format!("{}: {}; check it with `vault agent`", source.place(error.line), error.why);
+            let message =
+                format!("{}: {}; check it with `vault agent`", source.location(error.line), error.why);
             if is_hcl && source.text.lines().any(|line| line.starts_with("auto_auth")) {
                 Some(Err(message.into()))
             } else {
@@ -46,16 +47,16 @@ pub(crate) fn recognise(source: &Source) -> Option<Result<Client>> {
 
 fn read(source: &Source, options: &Options) -> Result<Client> {
     if let Some(option) = options.enabled(&["exit_after_auth"]) {
-        let place = source.place(option.line);
+        let location = source.location(option.line);
         bail!(
-            "{place}: with `exit_after_auth` this Agent ends after its first login, so no drill runs it; \
+            "{location}: with `exit_after_auth` this Agent ends after its first login, so no drill runs it; \
              add the configuration of the one that keeps running"
         );
     }
     if let Some(option) = options.get(&["template_config", "static_secret_render_interval"])
         && option.value.seconds().is_none()
     {
-        bail!("{}: `{}` is no duration; write for example \"10s\"", source.place(option.line), option.key);
+        bail!("{}: `{}` is no duration; write for example \"10s\"", source.location(option.line), option.key);
     }
     let is_named_proxy = source.file.file_name().is_some_and(|name| name.to_string_lossy().contains("proxy"));
     let is_proxy = !options.has_templates()
@@ -194,10 +195,10 @@ impl Options {
 
     /// With `exit_on_err`, the first login that fails ends it. It renews its token after two thirds of the
     /// TTL, and logs in if that fails for the last third.
-    pub fn exits_after(&self, source: &Source, token_ttl: Span) -> Option<Placed<Span>> {
+    pub fn exits_after(&self, source: &Source, token_ttl: Span) -> Option<Located<Span>> {
         let at_login = self.exit_on_err().map(|line| (Span::from_secs(token_ttl.0.as_secs() / 3), line));
         let (value, line) = self.gives_up_after().into_iter().chain(at_login).min()?;
-        Some(Placed { value, place: source.place(line) })
+        Some(Located { value, location: source.location(line) })
     }
 }
 

@@ -2,7 +2,9 @@
 
 use crate::lists::push_new;
 use crate::server::{Node, ServerText};
-use crate::{Facts, FileRole, Finding, Operations, Place, ServerHost, Source, TakenFile, UnreadFile};
+use crate::{
+    Facts, FileRole, Finding, Operations, ServerHost, Source, SourceLocation, TakenFile, UnreadFile,
+};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -11,7 +13,7 @@ pub struct Deployed {
     /// A noun phrase, such as `a Helm release` or `an auto scaling group`.
     pub by: &'static str,
     /// Where that is defined. Of several layers it is the outermost, such as the overlay or the root module.
-    pub place: Place,
+    pub location: SourceLocation,
     /// The name of its environment, such as that of an inventory, unless the path of `place` has it.
     pub environment: Option<String>,
     /// Whether it is the example or the test of a module or a role. It then counts only if nothing else
@@ -46,10 +48,10 @@ pub struct Deployed {
 impl Deployed {
     pub const STATEFUL_SET: &str = "a StatefulSet";
 
-    pub fn new(by: &'static str, place: Place) -> Self {
+    pub fn new(by: &'static str, location: SourceLocation) -> Self {
         Self {
             by,
-            place,
+            location,
             environment: None,
             is_example: false,
             is_on_kubernetes: false,
@@ -86,7 +88,7 @@ impl Deployed {
     }
 
     pub fn leave(&mut self, path: &Path, reason: impl Into<String>) {
-        self.unread.push(UnreadFile { path: path.to_owned(), why: reason.into() });
+        self.unread.push(UnreadFile { path: path.to_owned(), reason: reason.into() });
     }
 
     /// The texts of all configurations.

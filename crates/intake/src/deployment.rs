@@ -2,8 +2,8 @@
 
 use crate::lists::push_new;
 use crate::{
-    AuditDevice, BalancerProgram, Code, Event, Facts, FileRole, Finding, OperationNotes, Place, Placed, Role,
-    Source,
+    AuditDevice, BalancerProgram, Code, Event, Facts, FileRole, Finding, Located, OperationNotes, Role,
+    Source, SourceLocation,
 };
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -19,7 +19,7 @@ pub struct Deployment {
     pub aliases: Vec<String>,
     /// What it was found through, such as `a Helm release`.
     pub deployed_by: &'static str,
-    pub place: Place,
+    pub location: SourceLocation,
     /// Whether it is the example or the test of a module or a role.
     pub is_example: bool,
     pub is_on_kubernetes: bool,
@@ -74,7 +74,7 @@ impl Deployment {
     }
 
     pub(crate) fn leave(&mut self, path: &Path, reason: &str) {
-        self.unread.push(UnreadFile { path: path.to_owned(), why: reason.to_owned() });
+        self.unread.push(UnreadFile { path: path.to_owned(), reason: reason.to_owned() });
     }
 
     /// The files that were taken, or named with the reason why not.
@@ -109,7 +109,8 @@ impl TakenFile {
 pub struct UnreadFile {
     pub path: PathBuf,
     /// The cause, and a way out.
-    pub why: String,
+    #[serde(rename = "why")]
+    pub reason: String,
 }
 
 impl UnreadFile {
@@ -118,7 +119,7 @@ impl UnreadFile {
 
     /// What this file gives and what overrules it, if that is why it was not used.
     pub fn contradiction(&self) -> Option<&str> {
-        self.why.strip_suffix(Self::AFTER_A_CONTRADICTION)
+        self.reason.strip_suffix(Self::AFTER_A_CONTRADICTION)
     }
 }
 
@@ -131,13 +132,13 @@ pub struct TwinSources {
     /// Whether the files run with replaced addresses and paths.
     pub rewrite: Option<bool>,
     /// Further files and folders of the deployment, and its record.
-    pub files: Vec<Placed<PathBuf>>,
-    pub blueprint: Option<Placed<PathBuf>>,
-    pub snapshot: Option<Placed<PathBuf>>,
-    pub keys: Option<Placed<PathBuf>>,
-    pub seal_file: Option<Placed<PathBuf>>,
-    pub plugins: Option<Placed<PathBuf>>,
-    pub audit_logs: Vec<Placed<PathBuf>>,
+    pub files: Vec<Located<PathBuf>>,
+    pub blueprint: Option<Located<PathBuf>>,
+    pub snapshot: Option<Located<PathBuf>>,
+    pub keys: Option<Located<PathBuf>>,
+    pub seal_file: Option<Located<PathBuf>>,
+    pub plugins: Option<Located<PathBuf>>,
+    pub audit_logs: Vec<Located<PathBuf>>,
 }
 
 #[derive(Clone)]
@@ -149,8 +150,8 @@ pub struct ServerSetup {
     /// What `run --config` makes of the first node's.
     pub config: ServerConfig,
     /// The stanzas `storage` and `seal`.
-    pub storage_place: Place,
-    pub seal_place: Option<Place>,
+    pub storage_location: SourceLocation,
+    pub seal_location: Option<SourceLocation>,
 }
 
 #[derive(Clone)]
@@ -166,7 +167,7 @@ pub struct Balancer {
     /// The shortest time after which a health check gives up.
     pub check_timeout: Option<Span>,
     /// Its health check, or else its first server.
-    pub place: Place,
+    pub location: SourceLocation,
 }
 
 /// An Agent or a Proxy.
@@ -184,7 +185,7 @@ pub struct Client {
     /// The AppRole with which it logs in, if a file has it.
     pub role: Option<Role>,
     /// The length of an outage after which its options make it exit, with the place of the option.
-    pub exits_after: Option<Placed<Span>>,
+    pub exits_after: Option<Located<Span>>,
 }
 
 impl Client {
@@ -206,7 +207,7 @@ pub struct ClientFiles {
     pub token_num_uses: Option<u32>,
     pub is_restarted: bool,
     /// Where they disagree with its own file. Each is a clause that follows its name.
-    pub doubts: Vec<String>,
+    pub uncertainties: Vec<String>,
 }
 
 #[derive(Clone, Default)]
@@ -217,7 +218,7 @@ pub struct Rules {
     /// The labels that the rules expect on the servers' series, such as `job`.
     pub labels: BTreeMap<String, String>,
     /// Each alert of the drills with its `for`.
-    pub alerts: Vec<Placed<(String, Span)>>,
+    pub alerts: Vec<Located<(String, Span)>>,
     /// The names of the alerts that page nobody for an outage.
     pub left_out: Vec<String>,
     pub scrape: Option<Scrape>,
@@ -229,7 +230,7 @@ pub struct Rules {
 #[derive(Clone)]
 pub struct Scrape {
     /// The place of the first job.
-    pub place: Place,
+    pub location: SourceLocation,
     /// A file for `alerts.scrape`, without secrets.
     pub for_drills: String,
     pub renames_metrics: bool,
@@ -239,11 +240,11 @@ pub struct Scrape {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Operations {
     /// `None` if no file shows them: Vault's are enabled through the API.
-    pub(crate) audit_devices: Option<Vec<Placed<AuditDevice>>>,
+    pub(crate) audit_devices: Option<Vec<Located<AuditDevice>>>,
     /// Whether a supervisor starts an Agent or a Proxy again that has exited.
-    pub restarts_clients: Option<Placed<bool>>,
+    pub restarts_clients: Option<Located<bool>>,
     /// `synchronous_commit` of the PostgreSQL that is the storage.
-    pub synchronous_commit: Option<Placed<bool>>,
+    pub synchronous_commit: Option<Located<bool>>,
     pub roles: Vec<Role>,
     pub upkeep: crate::Upkeep,
     pub notes: OperationNotes,

@@ -1,7 +1,7 @@
 //! Evaluates the simple part of Go templates, line for line: values, conditions and a few functions.
 
 use crate::yaml_tree::{Node, Value};
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use vaultquake_input::UNKNOWN;
 
 /// Stands for a scalar of a manifest that could not be evaluated. Unlike [`UNKNOWN`], Flux takes it for no
@@ -21,7 +21,7 @@ pub struct Chart<'c> {
 pub struct Rendered {
     pub source: Source,
     /// The first action that could not be evaluated, and that decides about more than a scalar.
-    pub gap: Option<Place>,
+    pub gap: Option<SourceLocation>,
 }
 
 /// An `if`, a `with` or a `range` that is open.
@@ -74,7 +74,7 @@ pub fn render_in(chart: Option<&Chart>, source: &Source, root: &Node) -> Rendere
             _ => print(scope.inside(&blocks), action, &mut text),
         };
         if !is_followed || repeats_stanza {
-            gap.get_or_insert_with(|| source.place(line));
+            gap.get_or_insert_with(|| source.location(line));
         }
         line += tag.matches('\n').count();
         text.extend(tag.matches('\n'));
@@ -177,7 +177,7 @@ impl<'n> Scope<'n> {
             let Some(child) = node.get(key) else {
                 let has_default = self.chart.is_some_and(|chart| chart.sections.contains(&section));
                 return if node.as_text().is_none() && !has_default {
-                    Some(Node::null(&self.root.place))
+                    Some(Node::null(&self.root.location))
                 } else {
                     None
                 };
@@ -208,14 +208,14 @@ impl<'n> Scope<'n> {
                     let key = key.as_text()?;
                     node.get(key).or_else(|| node.items().get(key.parse::<usize>().ok()?)).cloned()
                 };
-                keys.iter().try_fold(whole.clone(), step).unwrap_or_else(|| Node::null(&self.root.place))
+                keys.iter().try_fold(whole.clone(), step).unwrap_or_else(|| Node::null(&self.root.location))
             }
             _ => return None,
         })
     }
 
     fn text(&self, value: impl ToString) -> Node {
-        Node::from_text(value.to_string(), &self.root.place)
+        Node::from_text(value.to_string(), &self.root.location)
     }
 }
 

@@ -55,7 +55,7 @@ pub use stated::{PromisesFile, is_promises_file, promises_schema, read_promises}
 pub use survey::{IntakeError, Survey, describe, names_files, survey, survey_with};
 use tree::Tree;
 pub use upkeep::{Rotation, Upkeep};
-pub use vaultquake_configcheck::place::{Place, Placed};
+pub use vaultquake_configcheck::location::{Located, SourceLocation};
 pub use vaultquake_configcheck::{Code, Event, Finding, Harm};
 pub use vaultquake_rules::details::{Role, RotationEffect};
 pub use vaultquake_rules::facts::*;

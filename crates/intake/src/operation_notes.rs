@@ -1,6 +1,6 @@
 //! What single files say about operations, kept until the whole deployment is known and it can be judged.
 
-use crate::{Fact, Place, Placed, ServerProcess, Source, Unsealer};
+use crate::{Fact, Located, ServerProcess, Source, SourceLocation, Unsealer};
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::ops::RangeInclusive;
@@ -8,15 +8,15 @@ use std::path::PathBuf;
 use vaultquake_model::{Autopilot, Product};
 
 pub(crate) use vaultquake_rules::details::{
-    BackupJob, Bucket, Doubt, Initialisation, KmsKey, Replacing, Schedule, StartLimit, Subject, Upload,
+    BackupJob, Bucket, Initialisation, KmsKey, Replacing, Schedule, StartLimit, Subject, Uncertainty, Upload,
 };
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct OperationNotes {
     pub(crate) destinations: Vec<Destination>,
     /// The paths at which scripts enable audit devices.
-    pub(crate) audit_mounts: Vec<Placed<String>>,
-    pub(crate) audit_doubt: Doubt,
+    pub(crate) audit_mounts: Vec<Located<String>>,
+    pub(crate) audit_uncertainty: Uncertainty,
     /// The jobs that back up anything that could be the store.
     pub(crate) backups: Vec<BackupJob>,
     /// Whether a scheduled job creates a token or a secret id.
@@ -24,7 +24,7 @@ pub struct OperationNotes {
     /// The zones of a node pool of Kubernetes that is named after the server.
     pub(crate) pool_zones: Fact<u8>,
     /// The name of the file with which a unit starts a client that it does not restart after a clean exit.
-    pub(crate) lasting_clients: Vec<Placed<String>>,
+    pub(crate) lasting_clients: Vec<Located<String>>,
     pub(crate) recovery: RecoveryNotes,
     pub(crate) unsealer: Fact<Unsealer>,
     /// What each unit of a server starts.
@@ -36,10 +36,10 @@ pub struct OperationNotes {
     pub(crate) is_database_guessed: bool,
     pub(crate) access: Access,
     pub(crate) created_tokens: Vec<CreatedToken>,
-    pub(crate) autopilot: Option<Placed<Autopilot>>,
-    pub(crate) reported_autopilot: Option<Placed<Autopilot>>,
+    pub(crate) autopilot: Option<Located<Autopilot>>,
+    pub(crate) reported_autopilot: Option<Located<Autopilot>>,
     /// A scaling group whose new machines have new names and empty stores.
-    pub(crate) replacing_group: Option<Placed<Replacing>>,
+    pub(crate) replacing_group: Option<Located<Replacing>>,
     /// Whether any file mentions the removal of a peer, and autopilot's cleanup.
     pub(crate) mentions_removal: bool,
     pub(crate) mentions_cleanup: bool,
@@ -48,9 +48,9 @@ pub struct OperationNotes {
 
 impl OperationNotes {
     /// What applying an edit of this line does to running nodes, if it is part of their boot script.
-    pub fn edit_warning(&self, place: &Place) -> Option<&str> {
+    pub fn edit_warning(&self, location: &SourceLocation) -> Option<&str> {
         let covers =
-            |warning: &&EditWarning| warning.file == place.file && warning.lines.contains(&place.line);
+            |warning: &&EditWarning| warning.file == location.file && warning.lines.contains(&location.line);
         self.edit_warnings.iter().find(covers).map(|warning| warning.text.as_str())
     }
 }
@@ -69,7 +69,7 @@ pub(crate) struct CreatedToken {
     /// `None` if a role or a variable decides it.
     pub kind: Option<vaultquake_model::SealToken>,
     pub parent: Parent,
-    pub place: Place,
+    pub location: SourceLocation,
 }
 
 /// The token with which another one ends.
@@ -86,11 +86,11 @@ pub(crate) struct Access {
     /// The type of each mount by its path. That of an auth method begins with `auth/`.
     pub mounts: BTreeMap<String, String>,
     /// The rules of each policy by its name, if a file has them.
-    pub policies: BTreeMap<String, Option<Placed<String>>>,
+    pub policies: BTreeMap<String, Option<Located<String>>>,
     /// The keys of each role and secret by its path, with the values that are known and public.
     pub objects: BTreeMap<String, BTreeMap<String, Option<String>>>,
     /// A role of PKI whose certificates are stored, and last only days.
-    pub storing_pki_role: Option<Place>,
+    pub storing_pki_role: Option<SourceLocation>,
 }
 
 /// The path of an installed text on its machine.
@@ -99,7 +99,7 @@ pub(crate) struct Destination {
     /// Stands for the text, which may hold secrets.
     pub fingerprint: u64,
     pub path: PathBuf,
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
 }
 
 pub(crate) fn fingerprint(source: &Source) -> u64 {
@@ -114,18 +114,18 @@ pub(crate) struct RecoveryNotes {
     pub buckets: Vec<Bucket>,
     pub keys: Vec<KmsKey>,
     /// The alarms of a cloud, each with whether it fires when no backup is made.
-    pub alarms: Vec<Placed<bool>>,
-    pub initialisations: Vec<Placed<Initialisation>>,
+    pub alarms: Vec<Located<bool>>,
+    pub initialisations: Vec<Located<Initialisation>>,
 }
 
 /// What a unit does when its server exits.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Supervision {
-    pub restarts: Placed<bool>,
-    pub start_limit: Option<Placed<StartLimit>>,
-    pub doubt: Doubt,
+    pub restarts: Located<bool>,
+    pub start_limit: Option<Located<StartLimit>>,
+    pub uncertainty: Uncertainty,
 }
 
-pub(crate) fn read_unless<T>(doubt: Doubt, value: T, place: &Place) -> Fact<T> {
-    doubt.into_iter().fold(Fact::Read(value, place.clone()), Fact::doubted)
+pub(crate) fn read_unless<T>(uncertainty: Uncertainty, value: T, location: &SourceLocation) -> Fact<T> {
+    uncertainty.into_iter().fold(Fact::Read(value, location.clone()), Fact::doubted)
 }

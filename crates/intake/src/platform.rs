@@ -1,9 +1,9 @@
 //! What the settings of machines, disks and engines mean, whichever tool makes them.
 
-use crate::Place;
+use crate::SourceLocation;
 use crate::terraform::Value;
 use vaultquake_model::fits_glob;
-use vaultquake_rules::details::{Property, Sighting};
+use vaultquake_rules::details::{Observation, Property};
 
 /// A property, and the patterns for `key=value` in lower case that have it.
 type Meaning = (Property, &'static str);
@@ -36,23 +36,31 @@ pub const ENGINES: [Meaning; 4] = [
     (Property::LeasePerCertificate, "generate_lease=true"),
 ];
 
-pub fn sighting(meanings: &[Meaning], key: &str, value: &str, place: &Place) -> Option<Sighting> {
+pub fn observation_of(
+    meanings: &[Meaning],
+    key: &str,
+    value: &str,
+    location: &SourceLocation,
+) -> Option<Observation> {
     if matches!(value, "" | "0" | "0s" | "0h") {
         return None;
     }
     let setting = format!("{key}={value}").to_lowercase();
     let fits = |patterns: &str| patterns.split_whitespace().any(|pattern| fits_glob(pattern, &setting));
-    meanings.iter().find(|(_, patterns)| fits(patterns)).map(|(property, _)| Sighting::new(*property, place))
+    meanings
+        .iter()
+        .find(|(_, patterns)| fits(patterns))
+        .map(|(property, _)| Observation::new(*property, location))
 }
 
 /// One entry for each of the arguments that is set.
-pub fn of_arguments(meanings: &[Meaning], arguments: &Value, paths: &str) -> Vec<Option<Sighting>> {
+pub fn of_arguments(meanings: &[Meaning], arguments: &Value, paths: &str) -> Vec<Option<Observation>> {
     let read = |path: &str, value: Value| {
-        if value.any_doubt().is_some() {
+        if value.any_uncertainty().is_some() {
             return None;
         }
         let text = value.text()?;
-        sighting(meanings, path.rsplit('.').next()?, &text, value.place.as_deref()?)
+        observation_of(meanings, path.rsplit('.').next()?, &text, value.location.as_deref()?)
     };
     paths
         .split_whitespace()

@@ -1,7 +1,7 @@
 //! Reads the rules for Prometheus that are about the cluster.
 
 use crate::address::names_the_server;
-use crate::{Place, Placed, Rules, Source};
+use crate::{Located, Rules, Source, SourceLocation};
 use serde::Deserialize;
 use serde_json::json;
 use serde_saphyr::Spanned;
@@ -93,15 +93,15 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
     let for_drills = rules.iter().map(|rule| written(&rule.value)).collect::<String>();
     let alerts = alerts_of(&rules)
         .into_iter()
-        .map(|alert| Placed { value: (alert.value.name, alert.value.wait), place: alert.place });
+        .map(|alert| Located { value: (alert.value.name, alert.value.wait), location: alert.location });
     let mut differences = Vec::new();
     for source in &sources {
         let unused =
-            parse(source)?.into_iter().filter(|rule| rules.iter().all(|kept| kept.place != rule.place));
+            parse(source)?.into_iter().filter(|rule| rules.iter().all(|kept| kept.location != rule.location));
         let done =
             "The rules that begin here were left out, because they page nobody for an outage of the cluster.";
         let difference = FileDifference::minor(done, "whether they fire");
-        differences.extend(unused.map(|rule| difference_at([&rule.place], difference.clone())));
+        differences.extend(unused.map(|rule| difference_at([&rule.location], difference.clone())));
     }
     Ok(Rules {
         scrape: None,
@@ -116,17 +116,18 @@ pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
 
 /// Gives a difference the file of the first place, and the lines of all places in that file.
 pub fn difference_at<'p>(
-    places: impl IntoIterator<Item = &'p Place>,
+    locations: impl IntoIterator<Item = &'p SourceLocation>,
     difference: FileDifference,
 ) -> FileDifference {
-    let mut places = places.into_iter().peekable();
-    let file = places.peek().map(|place| place.file.clone());
-    let lines = places.filter(|place| Some(&place.file) == file.as_ref()).map(|place| place.line);
+    let mut locations = locations.into_iter().peekable();
+    let file = locations.peek().map(|location| location.file.clone());
+    let lines =
+        locations.filter(|location| Some(&location.file) == file.as_ref()).map(|location| location.line);
     FileDifference { lines: lines.collect::<BTreeSet<_>>().into_iter().collect(), file, ..difference }
 }
 
 /// The rules that may page somebody for an outage, and the others. If none may, all are kept.
-fn those_that_page(rules: Vec<Placed<RawRule>>) -> (Vec<Placed<RawRule>>, Vec<Placed<RawRule>>) {
+fn those_that_page(rules: Vec<Located<RawRule>>) -> (Vec<Located<RawRule>>, Vec<Located<RawRule>>) {
     let has_severity = |rule: &RawRule, among: &str| {
         let label = rule.labels.as_ref().and_then(|labels| labels.get("severity")?.as_ref());
         label.is_some_and(|label| among.split(' ').any(|severity| label.eq_ignore_ascii_case(severity)))
@@ -144,29 +145,29 @@ fn those_that_page(rules: Vec<Placed<RawRule>>) -> (Vec<Placed<RawRule>>, Vec<Pl
     rules.into_iter().partition(|rule| !is_any || rule.value.alert.is_none() || pages(&rule.value))
 }
 
-pub(crate) fn alerts(rules: &Rules) -> Vec<Placed<Alert>> {
+pub(crate) fn alerts(rules: &Rules) -> Vec<Located<Alert>> {
     alerts_of(&about_the_cluster(&rules.sources).unwrap_or_default())
 }
 
-fn alerts_of(rules: &[Placed<RawRule>]) -> Vec<Placed<Alert>> {
-    let alert = |Placed { value: rule, place }: &Placed<RawRule>| {
+fn alerts_of(rules: &[Located<RawRule>]) -> Vec<Located<Alert>> {
+    let alert = |Located { value: rule, location }: &Located<RawRule>| {
         let value = Alert {
             name: rule.alert.clone()?,
             expr: rule.expr.clone(),
             wait: rule.wait.as_deref().and_then(|time| prometheus_duration(time).ok()).unwrap_or_default(),
             metrics: selectors(rule).into_iter().map(|selector| selector.metric).collect(),
         };
-        Some(Placed { value, place: place.clone() })
+        Some(Located { value, location: location.clone() })
     };
     rules.iter().filter_map(alert).collect()
 }
 
-fn parse(source: &Source) -> Result<Vec<Placed<RawRule>>> {
+fn parse(source: &Source) -> Result<Vec<Located<RawRule>>> {
     // The parser's message may quote the file.
     let files: Vec<File> = serde_saphyr::from_multiple(&source.text).map_err(|error| {
-        let place = source.place(error.location().map_or(1, |at| at.line() as usize));
+        let location = source.location(error.location().map_or(1, |at| at.line() as usize));
         format!(
-            "{place}: these are no valid rules; check them with `promtool check rules`, and render a \
+            "{location}: these are no valid rules; check them with `promtool check rules`, and render a \
              template first"
         )
     })?;
@@ -174,12 +175,12 @@ fn parse(source: &Source) -> Result<Vec<Placed<RawRule>>> {
     let groups = files.filter_map(|file| file.groups.or(file.spec.and_then(|spec| spec.groups))).flatten();
     let rules = groups.filter_map(|group| group.rules).flatten();
     Ok(rules
-        .map(|rule| Placed { place: source.place(rule.referenced.line() as usize), value: rule.value })
+        .map(|rule| Located { location: source.location(rule.referenced.line() as usize), value: rule.value })
         .collect())
 }
 
 /// Rules on other jobs are left out: in a drill, their `absent(…)` would fire.
-fn about_the_cluster(sources: &[Source]) -> Result<Vec<Placed<RawRule>>> {
+fn about_the_cluster(sources: &[Source]) -> Result<Vec<Located<RawRule>>> {
     let mut rules = Vec::new();
     for source in sources {
         rules.extend(parse(source)?);
@@ -189,7 +190,7 @@ fn about_the_cluster(sources: &[Source]) -> Result<Vec<Placed<RawRule>>> {
         named().flat_map(selectors).filter(is_scraped).filter_map(|selector| job(&selector)).collect();
     let recorded: BTreeSet<_> = named().filter_map(|rule| rule.record.clone()).collect();
     let needed: BTreeSet<_> = named().flat_map(selectors).map(|selector| selector.metric).collect();
-    rules.retain(|Placed { value: rule, .. }| {
+    rules.retain(|Located { value: rule, .. }| {
         let covers = |selector: &Selector| {
             selector.metric == "up" && job(selector).is_none_or(|job| jobs.contains(&job))
         };
@@ -199,15 +200,15 @@ fn about_the_cluster(sources: &[Source]) -> Result<Vec<Placed<RawRule>>> {
             || rule.record.as_ref().is_some_and(|name| needed.contains(name))
             || selectors(rule).iter().any(covers)
     });
-    for Placed { value: rule, place } in &rules {
+    for Located { value: rule, location } in &rules {
         if rule.alert.is_some() == rule.record.is_some() {
-            bail!("{place}: this rule needs exactly one name; write either `alert` or `record`");
+            bail!("{location}: this rule needs exactly one name; write either `alert` or `record`");
         }
         if scaled_expression(&rule.expr, 1.0, Span::default()).is_err() {
-            bail!("{place}: the `expr` of this rule is no PromQL; check it with `promtool check rules`");
+            bail!("{location}: the `expr` of this rule is no PromQL; check it with `promtool check rules`");
         }
         if rule.wait.iter().chain(&rule.keep_firing_for).any(|time| prometheus_duration(time).is_err()) {
-            bail!("{place}: a time of this rule is no duration; write for example `for: 1m`");
+            bail!("{location}: a time of this rule is no duration; write for example `for: 1m`");
         }
     }
     Ok(rules)
@@ -246,7 +247,7 @@ fn job(selector: &Selector) -> Option<String> {
 }
 
 /// For each label, the value that most selectors ask for.
-fn target_labels(rules: &[Placed<RawRule>]) -> BTreeMap<String, String> {
+fn target_labels(rules: &[Located<RawRule>]) -> BTreeMap<String, String> {
     let mut counts = BTreeMap::new();
     for selector in rules.iter().flat_map(|rule| selectors(&rule.value)).filter(is_scraped) {
         for label in wanted_labels(&selector) {
@@ -318,7 +319,7 @@ mod tests {
                 .iter()
                 .map(|alert| (alert.value.0.as_str(), alert.value.1.0.as_secs()))
                 .collect();
-            assert_eq!((alerts, rules.alerts[0].place.line), (vec![("Sealed", 300), ("Down", 0)], line));
+            assert_eq!((alerts, rules.alerts[0].location.line), (vec![("Sealed", 300), ("Down", 0)], line));
             assert_eq!(json!(rules.labels), json!({ "env": "prod", "job": "secrets" }));
             assert!(!rules.for_drills.contains("hunter2"), "{}", rules.for_drills);
             let file = tempfile::NamedTempFile::new().unwrap();
@@ -332,13 +333,13 @@ mod tests {
     fn other_files_are_not_taken_and_a_broken_rule_is_an_error_with_its_place() {
         assert!(!is_rule_file(&source(&GROUPS.replace("vault_", "pg_"))));
         assert!(!is_rule_file(&source("groups: [vault]\nexpr: a")));
-        for (old, new, place) in
+        for (old, new, location) in
             [("< 3", "= hunter2", ":7"), ("5m", "soon", ":7"), ("for: 5m", "for: [hunter2]", ":10")]
         {
             let source = source(&GROUPS.replace(old, new));
             assert!(is_rule_file(&source));
             let reason = read(vec![source]).err().unwrap().to_string();
-            assert!(reason.contains(place) && !reason.contains("hunter2"), "{reason}");
+            assert!(reason.contains(location) && !reason.contains("hunter2"), "{reason}");
         }
     }
 

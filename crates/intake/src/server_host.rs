@@ -1,6 +1,6 @@
 //! What production gives one server beside its configuration: names, variables and a supervisor.
 
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use std::collections::BTreeMap;
 use vaultquake_configcheck::STAND_IN_SECRET;
 use vaultquake_input::UNKNOWN;
@@ -28,7 +28,7 @@ pub struct ServerHost {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct ServerProcess {
     /// The place of its unit or container.
-    pub place: Option<Place>,
+    pub location: Option<SourceLocation>,
     /// The variables without secrets. A value may have placeholders.
     pub environment: BTreeMap<String, String>,
     pub supervisor: Supervisor,
@@ -52,28 +52,28 @@ pub(crate) enum KnownVariables {
 }
 
 impl ServerProcess {
-    pub(crate) fn at(place: &Place) -> Self {
-        Self { place: Some(place.clone()), ..Self::default() }
+    pub(crate) fn at(location: &SourceLocation) -> Self {
+        Self { location: Some(location.clone()), ..Self::default() }
     }
 
-    pub(crate) fn in_container(place: &Place) -> Self {
-        Self { has_image: true, ..Self::at(place) }
+    pub(crate) fn in_container(location: &SourceLocation) -> Self {
+        Self { has_image: true, ..Self::at(location) }
     }
 
     pub fn note(&mut self, difference: FileDifference) {
-        match self.place.clone() {
-            Some(place) => self.note_at(&place, difference),
+        match self.location.clone() {
+            Some(location) => self.note_at(&location, difference),
             None => self.differences.push(difference),
         }
     }
 
-    pub(crate) fn note_at(&mut self, place: &Place, difference: FileDifference) {
-        self.differences.push(FileDifference { lines: vec![place.line], ..difference.in_file(&place.file) });
+    pub(crate) fn note_at(&mut self, index: &SourceLocation, difference: FileDifference) {
+        self.differences.push(FileDifference { lines: vec![index.line], ..difference.in_file(&index.file) });
     }
 
-    pub(crate) fn skip(&mut self, place: &Place, key: &str) {
+    pub(crate) fn skip(&mut self, location: &SourceLocation, key: &str) {
         let done = format!("The drills do not follow `{key}`.");
-        self.note_at(place, FileDifference::decisive(done, "what it does to the server"));
+        self.note_at(location, FileDifference::decisive(done, "what it does to the server"));
     }
 
     /// `name` is without `VAULT_` or `BAO_`.

@@ -1,6 +1,6 @@
 //! A text that a program reads, and where it stands in the user's files.
 
-use crate::Place;
+use crate::SourceLocation;
 use std::path::PathBuf;
 
 /// A whole file, or a part of one, such as the server's configuration in Helm values. It has no `Debug`,
@@ -22,7 +22,7 @@ pub struct Source {
     pub has_crlf: bool,
     /// Where each line of the text comes from, if a template has repeated or inserted some. Otherwise it is
     /// empty.
-    pub origins: Vec<Place>,
+    pub origins: Vec<SourceLocation>,
 }
 
 impl Source {
@@ -31,21 +31,21 @@ impl Source {
     }
 
     /// A text that no file has line for line, and that follows from what stands at this place.
-    pub fn implied(place: &Place, text: String) -> Self {
-        Self { file: place.file.clone(), first_line: place.line, text, ..Self::default() }
+    pub fn implied(location: &SourceLocation, text: String) -> Self {
+        Self { file: location.file.clone(), first_line: location.line, text, ..Self::default() }
     }
 
     /// The place of a line of the text, counted from 1.
-    pub fn place(&self, line: usize) -> Place {
+    pub fn location(&self, line: usize) -> SourceLocation {
         let known = line.min(self.origins.len()).max(1);
-        let first = || Place { file: self.file.clone(), line: self.first_line };
-        let mut place = self.origins.get(known - 1).cloned().unwrap_or_else(first);
-        place.line += if self.is_editable { line.saturating_sub(known) } else { 0 };
-        place
+        let first = || SourceLocation { file: self.file.clone(), line: self.first_line };
+        let mut location = self.origins.get(known - 1).cloned().unwrap_or_else(first);
+        location.line += if self.is_editable { line.saturating_sub(known) } else { 0 };
+        location
     }
 
     /// The origins of a part of the text that begins in this line, such as a heredoc.
-    pub fn origins_of(&self, part: &str, line: usize) -> Vec<Place> {
+    pub fn origins_of(&self, part: &str, line: usize) -> Vec<SourceLocation> {
         let count = if self.is_editable || self.origins.is_empty() { 0 } else { part.lines().count() };
         self.origins.iter().skip(line.saturating_sub(1)).take(count).cloned().collect()
     }

@@ -4,7 +4,7 @@ use crate::address::{Address, names_the_server};
 use crate::operations::duration;
 use crate::shell::has_gap;
 use crate::yaml_tree::{self, Node};
-use crate::{CheckProtocol, Fact, HealthCheck, Placed, Route, Source};
+use crate::{CheckProtocol, Fact, HealthCheck, Located, Route, Source};
 use std::collections::BTreeSet;
 use vaultquake_model::Span;
 
@@ -13,11 +13,11 @@ const TIMEOUT: Span = Span::from_secs(5);
 
 /// Under keys in lower case, such as `http.services.vault.loadbalancer.healthcheck.path`.
 #[derive(Default)]
-struct Options(Vec<(String, Placed<String>)>);
+struct Options(Vec<(String, Located<String>)>);
 
 /// The URLs of the servers and the route, if the text is a dynamic configuration with one service for the
 /// cluster.
-pub(crate) fn route_of_file(source: &Source) -> Option<(Vec<String>, Placed<Route>)> {
+pub(crate) fn route_of_file(source: &Source) -> Option<(Vec<String>, Located<Route>)> {
     if !source.text.contains("loadBalancer") && !source.text.contains("loadbalancer") {
         return None;
     }
@@ -52,7 +52,7 @@ pub(crate) fn route_of_file(source: &Source) -> Option<(Vec<String>, Placed<Rout
 }
 
 /// From the labels or tags of a server, each as `key=value`.
-pub(crate) fn route_of_labels(labels: &[Placed<String>]) -> Fact<Route> {
+pub(crate) fn route_of_labels(labels: &[Located<String>]) -> Fact<Route> {
     let options = Options::of_labels(labels);
     let is_off = options.0.iter().any(|(key, option)| key == "enable" && option.value != "true");
     let router = if is_off {
@@ -60,8 +60,8 @@ pub(crate) fn route_of_labels(labels: &[Placed<String>]) -> Fact<Route> {
     } else {
         options.0.iter().find(|(key, _)| key == "enable" || key.contains(".routers."))
     };
-    let Some((_, Placed { place, .. })) = router else { return Fact::Unknown };
-    let unchecked = Fact::Read(Route::Balanced { name: "Traefik".into(), check: None }, place.clone());
+    let Some((_, Located { location, .. })) = router else { return Fact::Unknown };
+    let unchecked = Fact::Read(Route::Balanced { name: "Traefik".into(), check: None }, location.clone());
     match options.services().into_iter().collect::<Vec<_>>()[..] {
         [] if options.0.iter().any(|(key, _)| key.starts_with("backend") || key.ends_with(".service")) => {
             unchecked.doubted("its service is defined in a way that is not read")
@@ -75,15 +75,15 @@ pub(crate) fn route_of_labels(labels: &[Placed<String>]) -> Fact<Route> {
 }
 
 /// Whether two containers are behind one service, which their labels must then name.
-pub(crate) fn is_same_service(one: &[Placed<String>], other: &[Placed<String>]) -> bool {
+pub(crate) fn is_same_service(one: &[Located<String>], other: &[Located<String>]) -> bool {
     !Options::of_labels(one).services().is_disjoint(&Options::of_labels(other).services())
 }
 
 impl Options {
-    fn of_labels(labels: &[Placed<String>]) -> Self {
-        let option = |label: &Placed<String>| {
+    fn of_labels(labels: &[Located<String>]) -> Self {
+        let option = |label: &Located<String>| {
             let (key, value) = label.value.strip_prefix("traefik.")?.split_once('=')?;
-            Some((key.to_lowercase(), Placed { value: value.to_owned(), place: label.place.clone() }))
+            Some((key.to_lowercase(), Located { value: value.to_owned(), location: label.location.clone() }))
         };
         Self(labels.iter().filter_map(option).collect())
     }
@@ -106,7 +106,7 @@ impl Options {
                 let value = value.trim().trim_matches(['"', '\'']).to_owned();
                 self.0.push((
                     format!("{table}.{}", key.trim()).to_lowercase(),
-                    Placed { value, place: source.place(number) },
+                    Located { value, location: source.location(number) },
                 ));
             }
         }
@@ -121,7 +121,7 @@ impl Options {
     }
 
     /// The options of a service whose keys begin like this.
-    fn below(&self, service: &str, start: &str) -> impl Iterator<Item = &Placed<String>> + use<'_> {
+    fn below(&self, service: &str, start: &str) -> impl Iterator<Item = &Located<String>> + use<'_> {
         let start = format!("{service}.loadbalancer.{start}");
         self.0.iter().filter(move |(key, _)| key.starts_with(&start)).map(|(_, option)| option)
     }
@@ -134,11 +134,11 @@ impl Options {
     }
 
     /// `None` if a value of its check cannot be read.
-    fn route(&self, service: &str) -> Option<Placed<Route>> {
+    fn route(&self, service: &str) -> Option<Located<Route>> {
         let checked = self.below(service, "healthcheck").next();
         let check = if checked.is_some() { Some(self.check(service)?) } else { None };
-        let place = checked.or(self.below(service, "").next())?.place.clone();
-        Some(Placed { value: Route::Balanced { name: "Traefik".into(), check }, place })
+        let location = checked.or(self.below(service, "").next())?.location.clone();
+        Some(Located { value: Route::Balanced { name: "Traefik".into(), check }, location })
     }
 
     /// One result drops a node or brings it back, and without a node Traefik answers 503.

@@ -1,6 +1,6 @@
 //! What the files do to running servers from time to time: log rotation, renewals, and new machines.
 
-use crate::{Place, Placed, RotationEffect};
+use crate::{Located, RotationEffect, SourceLocation};
 use vaultquake_model::SealToken;
 
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -13,7 +13,7 @@ pub struct Upkeep {
     pub(crate) stanzas: Vec<RotationStanza>,
     pub(crate) units: Vec<UnitControl>,
     /// Each call of certbot, with the orders of its hooks.
-    pub(crate) renewals: Vec<Placed<Vec<Order>>>,
+    pub(crate) renewals: Vec<Located<Vec<Order>>>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -21,7 +21,7 @@ pub struct Rotation {
     pub effect: RotationEffect,
     /// `None` if the size of the file or a global option decides.
     pub per_month: Option<f64>,
-    pub place: Place,
+    pub location: SourceLocation,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -32,10 +32,10 @@ pub(crate) struct RotationStanza {
     /// The orders of its scripts before and after the rotation.
     pub before: Vec<Order>,
     pub after: Vec<Order>,
-    pub doubt: Option<&'static str>,
+    pub uncertainty: Option<&'static str>,
     /// An option for which logrotate skips the stanza.
-    pub refused: Option<Place>,
-    pub place: Place,
+    pub refused: Option<SourceLocation>,
+    pub location: SourceLocation,
 }
 
 /// What the server's unit makes of orders.

@@ -1,7 +1,7 @@
 //! YAML of any shape, with the place of every key. Charts, manifests and jobs have no fixed type to read them
 //! into.
 
-use crate::{Place, Placed, Source};
+use crate::{Located, Source, SourceLocation};
 use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle};
 use std::collections::HashMap;
 
@@ -15,7 +15,7 @@ const INDEX_MAX: usize = 255;
 #[derive(Clone)]
 pub(crate) struct Node {
     /// The place of its key, if it has one.
-    pub place: Place,
+    pub location: SourceLocation,
     pub value: Value,
 }
 
@@ -29,37 +29,37 @@ pub(crate) enum Value {
 }
 
 /// The documents of a text, or the place at which it stops being YAML.
-pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, Place> {
+pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, SourceLocation> {
     let mut builder =
         Builder { source, lines: source.text.lines().collect(), anchors: HashMap::new(), copied: 0 };
     let mut open = Vec::<Open>::new();
     let mut documents = Vec::new();
     for event in Parser::new_from_str(&source.text) {
-        let (event, span) = event.map_err(|error| source.place(error.marker().line()))?;
+        let (event, span) = event.map_err(|error| source.location(error.marker().line()))?;
         let line = span.start.line();
-        let place = source.place(span.start.line());
-        let (value, place, anchor) = match event {
+        let location = source.location(span.start.line());
+        let (value, location, anchor) = match event {
             Event::SequenceStart(..) | Event::MappingStart(..) if open.len() >= DEPTH_MAX => {
-                return Err(place);
+                return Err(location);
             }
             Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
                 let is_map = matches!(event, Event::MappingStart(..));
-                open.push(Open { is_map, anchor, place, children: Vec::new() });
+                open.push(Open { is_map, anchor, location, children: Vec::new() });
                 continue;
             }
             Event::SequenceEnd | Event::MappingEnd => {
-                let Open { is_map, anchor, place, children } = open.pop().ok_or(place)?;
-                (if is_map { mapping(children) } else { Value::List(children) }, place, anchor)
+                let Open { is_map, anchor, location, children } = open.pop().ok_or(location)?;
+                (if is_map { mapping(children) } else { Value::List(children) }, location, anchor)
             }
-            Event::Scalar(text, style, anchor, _) => (builder.scalar(&text, style, line), place, anchor),
+            Event::Scalar(text, style, anchor, _) => (builder.scalar(&text, style, line), location, anchor),
             Event::Alias(anchor) => {
-                let node = builder.anchors.get(&anchor).cloned().ok_or_else(|| place.clone())?;
+                let node = builder.anchors.get(&anchor).cloned().ok_or_else(|| location.clone())?;
                 builder.count(&node, open.len())?;
-                (node.value, place, 0)
+                (node.value, location, 0)
             }
             _ => continue,
         };
-        let node = Node { place, value };
+        let node = Node { location, value };
         if anchor != 0 {
             builder.count(&node, 0)?;
             builder.anchors.insert(anchor, node.clone());
@@ -72,7 +72,7 @@ pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, Place> {
 struct Open {
     is_map: bool,
     anchor: usize,
-    place: Place,
+    location: SourceLocation,
     /// In a mapping, keys and values take turns.
     children: Vec<Node>,
 }
@@ -85,10 +85,10 @@ struct Builder<'s> {
 }
 
 impl Builder<'_> {
-    fn count(&mut self, node: &Node, depth: usize) -> Result<(), Place> {
+    fn count(&mut self, node: &Node, depth: usize) -> Result<(), SourceLocation> {
         self.copied += size_of::<Node>() + node.as_text().map_or(0, str::len);
         if self.copied > COPIED_MAX || depth > DEPTH_MAX {
-            return Err(node.place.clone());
+            return Err(node.location.clone());
         }
         node.children().try_for_each(|child| self.count(child, depth + 1))
     }
@@ -101,7 +101,7 @@ impl Builder<'_> {
         let (line, indent) = block.unwrap_or((line, 0));
         Value::Text(Source {
             file: self.source.file.clone(),
-            first_line: self.source.place(line).line,
+            first_line: self.source.location(line).line,
             indent: self.source.indent + indent,
             text: text.to_owned(),
             is_editable: self.source.is_editable && block.is_some(),
@@ -126,7 +126,7 @@ impl Builder<'_> {
 
 fn mapping(children: Vec<Node>) -> Value {
     let mut entries = Vec::new();
-    let mut own = Vec::new();
+    let mut explicit = Vec::new();
     let mut children = children.into_iter();
     while let (Some(key), Some(node)) = (children.next(), children.next()) {
         match key.as_text() {
@@ -134,11 +134,13 @@ fn mapping(children: Vec<Node>) -> Value {
                 let merged = node.items().iter().rev().chain([&node]);
                 entries.extend(merged.flat_map(Node::entries).cloned());
             }
-            Some(name) => own.push((name.to_owned(), Node { place: key.place.clone(), value: node.value })),
+            Some(name) => {
+                explicit.push((name.to_owned(), Node { location: key.location.clone(), value: node.value }))
+            }
             None => {}
         }
     }
-    entries.append(&mut own);
+    entries.append(&mut explicit);
     Value::Map(entries)
 }
 
@@ -170,32 +172,32 @@ fn steps(path: &str) -> Option<Vec<Step>> {
 }
 
 impl Node {
-    pub fn empty_map(place: &Place) -> Self {
-        Self { place: place.clone(), value: Value::Map(Vec::new()) }
+    pub fn empty_map(location: &SourceLocation) -> Self {
+        Self { location: location.clone(), value: Value::Map(Vec::new()) }
     }
 
-    pub fn null(place: &Place) -> Self {
-        Self { place: place.clone(), value: Value::Null }
+    pub fn null(location: &SourceLocation) -> Self {
+        Self { location: location.clone(), value: Value::Null }
     }
 
-    pub fn from_text(text: impl Into<String>, place: &Place) -> Self {
-        Self { place: place.clone(), value: Value::Text(Source::implied(place, text.into())) }
+    pub fn from_text(text: impl Into<String>, location: &SourceLocation) -> Self {
+        Self { location: location.clone(), value: Value::Text(Source::implied(location, text.into())) }
     }
 
     /// Every part of it has this place.
-    pub fn from_json(json: &serde_json::Value, place: &Place) -> Self {
+    pub fn from_json(json: &serde_json::Value, location: &SourceLocation) -> Self {
         use serde_json::Value as Json;
-        let child = |json| Self::from_json(json, place);
+        let child = |json| Self::from_json(json, location);
         let value = match json {
             Json::Null => Value::Null,
-            Json::String(text) => return Self::from_text(text, place),
-            Json::Bool(_) | Json::Number(_) => return Self::from_text(json.to_string(), place),
+            Json::String(text) => return Self::from_text(text, location),
+            Json::Bool(_) | Json::Number(_) => return Self::from_text(json.to_string(), location),
             Json::Array(items) => Value::List(items.iter().map(child).collect()),
             Json::Object(map) => {
                 Value::Map(map.iter().map(|(key, json)| (key.clone(), child(json))).collect())
             }
         };
-        Self { place: place.clone(), value }
+        Self { location: location.clone(), value }
     }
 
     /// Takes a key of `helm --set`, such as `hosts[0].host` or `annotations.example\.com/name`, and makes
@@ -203,10 +205,10 @@ impl Node {
     pub fn set(&mut self, path: &str, node: Self) {
         let Some(steps) = steps(path) else { return };
         let slot = steps.iter().fold(self, |parent, step| match step {
-            Step::Key(key) => parent.entry(key, &node.place),
+            Step::Key(key) => parent.entry(key, &node.location),
             Step::Index(index) => {
                 let items = parent.make_list();
-                items.resize(items.len().max(index + 1), Self::null(&node.place));
+                items.resize(items.len().max(index + 1), Self::null(&node.location));
                 &mut items[*index]
             }
         });
@@ -214,10 +216,10 @@ impl Node {
     }
 
     /// The value of a key. If it is new, it is null and has this place.
-    pub fn entry(&mut self, key: &str, place: &Place) -> &mut Self {
+    pub fn entry(&mut self, key: &str, location: &SourceLocation) -> &mut Self {
         let entries = self.make_map();
         let index = entries.iter().rposition(|(name, _)| name == key).unwrap_or_else(|| {
-            entries.push((key.to_owned(), Self::null(place)));
+            entries.push((key.to_owned(), Self::null(location)));
             entries.len() - 1
         });
         &mut entries[index].1
@@ -252,13 +254,13 @@ impl Node {
     }
 
     /// The place of a key, or of its nearest parent.
-    pub fn place_of(&self, path: &str) -> Place {
+    pub fn location_of(&self, path: &str) -> SourceLocation {
         let mut node = self;
         for key in path.split('.') {
             let Some(child) = node.get(key) else { break };
             node = child;
         }
-        node.place.clone()
+        node.location.clone()
     }
 
     pub fn as_source(&self) -> Option<&Source> {
@@ -308,8 +310,8 @@ impl Node {
     }
 
     /// A value that has the place of this node.
-    pub fn placed<T>(&self, value: T) -> Placed<T> {
-        Placed { value, place: self.place.clone() }
+    pub fn placed<T>(&self, value: T) -> Located<T> {
+        Located { value, location: self.location.clone() }
     }
 
     pub fn number<T: std::str::FromStr>(&self, path: &str) -> Option<T> {
@@ -337,8 +339,8 @@ impl Node {
     }
 
     /// All scalars at any depth, with spaces between them.
-    pub fn words(&self) -> String {
-        let joined = || self.children().map(Self::words).collect::<Vec<_>>().join(" ");
+    pub fn plain_text(&self) -> String {
+        let joined = || self.children().map(Self::plain_text).collect::<Vec<_>>().join(" ");
         self.as_text().map_or_else(joined, str::to_owned)
     }
 
@@ -357,7 +359,7 @@ impl Node {
                     }
                 }
             }
-            (_, value) => *self = Self { place: later.place, value },
+            (_, value) => *self = Self { location: later.location, value },
         }
     }
 
@@ -377,7 +379,7 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
-    fn parse(text: &str) -> Result<Vec<Node>, Place> {
+    fn parse(text: &str) -> Result<Vec<Node>, SourceLocation> {
         documents(&Source::whole("a.yaml".into(), text))
     }
 
@@ -398,10 +400,10 @@ mod tests {
 
     #[test]
     fn keys_are_set_as_helm_sets_them() {
-        let place = Place { file: "a.tf".into(), line: 1 };
-        let mut values = Node::from_json(&serde_json::json!({ "a": { "b": 1, "c": true } }), &place);
+        let location = SourceLocation { file: "a.tf".into(), line: 1 };
+        let mut values = Node::from_json(&serde_json::json!({ "a": { "b": 1, "c": true } }), &location);
         for key in ["a.b.d", r"a.e\.f", "g[1].h", "i[99999999]", "", "j[x]"] {
-            values.set(key, Node::from_text("x", &place));
+            values.set(key, Node::from_text("x", &location));
         }
         let a = serde_json::json!({ "b": { "d": "x" }, "c": "true", "e.f": "x" });
         assert_eq!(values.to_json(), serde_json::json!({ "a": a, "g": [null, { "h": "x" }] }));
@@ -422,7 +424,7 @@ mod tests {
 
         #[test]
         fn no_key_panics(key in r"(a|é|\.|\\|\[|\]|0|9){0,16}") {
-            let empty = Node::empty_map(&Place { file: "a.yaml".into(), line: 1 });
+            let empty = Node::empty_map(&SourceLocation { file: "a.yaml".into(), line: 1 });
             empty.clone().set(&key, empty);
         }
     }

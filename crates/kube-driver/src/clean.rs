@@ -8,8 +8,8 @@ use vaultquake_driver::options::KubeLocation;
 use vaultquake_kubernetes::hook::uncordon;
 use vaultquake_kubernetes::{application, runner};
 
-pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
-    match cleaned(place, nodes) {
+pub fn clean(location: &KubeLocation, nodes: &[String]) -> Exit {
+    match cleaned(location, nodes) {
         Ok(removed) => {
             if removed.is_empty() {
                 outln!("nothing was left to clean");
@@ -21,9 +21,9 @@ pub fn clean(place: &KubeLocation, nodes: &[String]) -> Exit {
     }
 }
 
-fn cleaned(place: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, CommandError> {
+fn cleaned(location: &KubeLocation, nodes: &[String]) -> Result<Vec<String>, CommandError> {
     runtime()?.block_on(async {
-        let api = open(place).await?;
+        let api = open(location).await?;
         let mut removed = runner::clean(&api).await.map_err(setup_failed)?;
         removed.extend(application::remove_all(&api).await.map_err(setup_failed)?);
         let mut did: Vec<String> = removed.iter().map(|what| format!("removed {what}")).collect();

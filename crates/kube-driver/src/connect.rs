@@ -11,12 +11,12 @@ pub fn runtime() -> Result<Runtime, CommandError> {
 }
 
 /// Connects to the named cluster. Neither the context nor the namespace has a default.
-pub async fn open(place: &KubeLocation) -> Result<KubeApi, CommandError> {
+pub async fn open(location: &KubeLocation) -> Result<KubeApi, CommandError> {
     let named = |value: &Option<String>, what: &str| {
         value.clone().ok_or_else(|| usage(format!("name the {what} with --{what} NAME")))
     };
-    let context = named(&place.context, "context")?;
-    let namespace = named(&place.namespace, "namespace")?;
+    let context = named(&location.context, "context")?;
+    let namespace = named(&location.namespace, "namespace")?;
     KubeApi::open(Some(&context), &namespace).await.map_err(setup_failed)
 }
 

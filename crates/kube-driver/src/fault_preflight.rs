@@ -89,11 +89,11 @@ struct Placed<'p> {
 fn placed<'p>(servers: &Installation<'p>) -> Vec<Placed<'p>> {
     // During a move to OpenBao, its pods also have Vault's label.
     let labels = [Product::OpenBao, Product::Vault].map(Product::active_label);
-    let place = |pod| {
+    let describe = |pod| {
         let leads = labels.iter().find_map(|name| label(pod, name)).map(|value| value == "true");
         Some(Placed { pod: name(pod), node: node_of(pod)?, leads })
     };
-    servers.pods().into_iter().filter_map(place).collect()
+    servers.pods().into_iter().filter_map(describe).collect()
 }
 
 /// Refuses a run that would come to a node which may not be drained.
@@ -105,15 +105,17 @@ fn all_are_named(servers: &[Placed], targets: &[&Target], named: &[String]) -> R
             Target::Node(id) => id.as_str() == server.pod,
             _ => true,
         };
-        let places = servers.iter().filter(may_be_hit).map(|server| (server.pod, server.node));
-        let missing: Vec<_> = places.filter(|(_, node)| !named.iter().any(|named| named == node)).collect();
+        let placements = servers.iter().filter(may_be_hit).map(|server| (server.pod, server.node));
+        let missing: Vec<_> =
+            placements.filter(|(_, node)| !named.iter().any(|named| named == node)).collect();
         if !missing.is_empty() {
-            let places: Vec<String> = missing.iter().map(|(pod, node)| format!("{pod} on {node}")).collect();
+            let placements: Vec<String> =
+                missing.iter().map(|(pod, node)| format!("{pod} on {node}")).collect();
             let flags: BTreeSet<String> =
                 missing.iter().map(|(_, node)| format!(" --drain {node}")).collect();
             bail!(
                 "`drain: {target}` can hit {}, which --drain does not name; add{}",
-                places.join(" and "),
+                placements.join(" and "),
                 flags.into_iter().collect::<String>()
             );
         }

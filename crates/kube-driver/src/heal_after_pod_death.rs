@@ -109,7 +109,7 @@ async fn open_and_clean(
 /// A port of this machine that leads to a pod through the API server, for as long as this program runs.
 async fn forward(api: &KubeApi, pod: &str, port: u16) -> std::io::Result<u16> {
     let listener = TcpListener::bind(("127.0.0.1", 0)).await?;
-    let own = listener.local_addr()?.port();
+    let local_port = listener.local_addr()?.port();
     let api = api.clone();
     let pod = pod.to_owned();
     tokio::spawn(async move {
@@ -123,5 +123,5 @@ async fn forward(api: &KubeApi, pod: &str, port: u16) -> std::io::Result<u16> {
             });
         }
     });
-    Ok(own)
+    Ok(local_port)
 }

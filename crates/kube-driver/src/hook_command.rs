@@ -25,8 +25,8 @@ pub fn hook(options: &KubeHookOptions) -> Exit {
     }
     let runtime = match runtime() {
         Ok(runtime) => runtime,
-        Err(CommandError { exit, why, .. }) => {
-            errln!("{why}");
+        Err(CommandError { exit, why: reason, .. }) => {
+            errln!("{reason}");
             return exit;
         }
     };

@@ -10,7 +10,7 @@ use vaultquake_kubernetes::live_resources;
 pub fn check(options: &KubeCheckOptions) -> Exit {
     check_deployment::check(options, &|| {
         runtime()?.block_on(async {
-            let api = open(&options.place).await?;
+            let api = open(&options.location).await?;
             live_resources::read_all(&api).await.map_err(CommandError::setup)
         })
     })

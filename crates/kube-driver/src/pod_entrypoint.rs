@@ -55,8 +55,8 @@ pub fn preflight() -> Exit {
             outln!("{}", json!(found));
             Exit::Pass
         }
-        Err(CommandError { exit, why, .. }) => {
-            errln!("{why}");
+        Err(CommandError { exit, why: reason, .. }) => {
+            errln!("{reason}");
             exit
         }
     }
@@ -104,8 +104,8 @@ pub fn runner() -> Exit {
         let Err(error) = stand_by(home);
         return error.report();
     }
-    let exit = supervise(home).unwrap_or_else(|CommandError { exit, why, .. }| {
-        let _ = fs::write(home.join("output"), format!("vaultquake: {why}\n"));
+    let exit = supervise(home).unwrap_or_else(|CommandError { exit, why: reason, .. }| {
+        let _ = fs::write(home.join("output"), format!("vaultquake: {reason}\n"));
         exit
     });
     let _ = fs::write(home.join("ended"), exit.code().to_string());

@@ -280,7 +280,7 @@ fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<
     {
         *path = path.display().to_string().into();
     }
-    let mut words = command_line::words("run", &inside).map_err(setup_failed)?;
+    let mut words = command_line::arguments("run", &inside).map_err(setup_failed)?;
     words.extend(verbosity_flag().map(str::to_owned));
     if vaultquake_driver::frontend::output().shows_all_rows {
         words.push("--all-rows".to_owned());

@@ -262,14 +262,14 @@ impl TlsCandidates {
 
     /// A name of somebody else is never chosen: the same CA may have signed the certificates of strangers.
     fn name_of(&self, pod: &str, names: &Vec<String>) -> Result<String> {
-        let own = self.pods.get(pod).map_or(&[][..], Vec::as_slice);
+        let of_pod = self.pods.get(pod).map_or(&[][..], Vec::as_slice);
         let (found, lacking) = match &self.server_name {
             Some(name) => {
                 (covers(names, name).then(|| name.clone()), format!("not for --tls-server-name {name}"))
             }
             None => (
                 first_covered(
-                    own.iter().chain(self.services.values().flatten()).chain(&self.configured),
+                    of_pod.iter().chain(self.services.values().flatten()).chain(&self.configured),
                     &[names],
                 ),
                 "which is no name of this pod or of its services".to_owned(),
@@ -292,12 +292,12 @@ impl TlsCandidates {
     async fn check_accepted(&self, pod: &str, endpoint: &Endpoint, tls: &TlsMaterial) -> Result<()> {
         match tls_handshake(endpoint, tls, TlsVersions::All).await.map(|it| it.ended) {
             Ok(HandshakeOutcome::Answered { .. }) => Ok(()),
-            Ok(HandshakeOutcome::Refused { why, .. }) if self.identity.is_some() => bail!(
-                "{pod} does not accept --client-cert ({why}); it must be valid for clients, and signed by \
+            Ok(HandshakeOutcome::Refused { why: reason, .. }) if self.identity.is_some() => bail!(
+                "{pod} does not accept --client-cert ({reason}); it must be valid for clients, and signed by \
                  the listener's `tls_client_ca_file`"
             ),
-            Ok(HandshakeOutcome::Refused { why, .. }) => bail!(
-                "{pod} refuses a client without a certificate ({why}); add --client-cert FILE --client-key \
+            Ok(HandshakeOutcome::Refused { why: reason, .. }) => bail!(
+                "{pod} refuses a client without a certificate ({reason}); add --client-cert FILE --client-key \
                  FILE"
             ),
             Err(error) => bail!("the TLS handshake with {pod} failed: {error}"),
@@ -324,13 +324,13 @@ mod tests {
         CertifiedIssuer::self_signed(params, KeyPair::generate().unwrap()).unwrap()
     }
 
-    fn words(text: &str) -> Vec<String> {
+    fn arguments(text: &str) -> Vec<String> {
         text.split_whitespace().map(str::to_owned).collect()
     }
 
     fn issue(ca: &Ca, names: &str) -> (rcgen::Certificate, KeyPair) {
         let key = KeyPair::generate().unwrap();
-        (CertificateParams::new(words(names)).unwrap().signed_by(&key, ca).unwrap(), key)
+        (CertificateParams::new(arguments(names)).unwrap().signed_by(&key, ca).unwrap(), key)
     }
 
     async fn serve(ca: &Ca, names: &str, demands_certificate: bool) -> SocketAddr {
@@ -363,16 +363,19 @@ mod tests {
     async fn cluster(signer: &Ca, certificates: [&str; 2], demands_certificate: bool) -> Preflight {
         let mut tls = TlsCandidates {
             trust_files: vec![("/other".into(), ca("other").pem()), ("/ca.crt".into(), signer.pem())],
-            services: [("v-active".into(), words("v-active.ns.svc v-active.ns v-active 10.0.0.9"))].into(),
-            configured: words("127.0.0.1"),
+            services: [("v-active".into(), arguments("v-active.ns.svc v-active.ns v-active 10.0.0.9"))]
+                .into(),
+            configured: arguments("127.0.0.1"),
             load_uses_services: true,
             ..TlsCandidates::default()
         };
         let mut servers = BTreeMap::new();
         for (pod, names) in ["v-0", "v-1"].into_iter().zip(certificates) {
             servers.insert(pod.to_owned(), serve(signer, names, demands_certificate).await);
-            tls.pods
-                .insert(pod.to_owned(), words(&format!("{pod}.v-internal.ns.svc {pod}.v-internal {pod}")));
+            tls.pods.insert(
+                pod.to_owned(),
+                arguments(&format!("{pod}.v-internal.ns.svc {pod}.v-internal {pod}")),
+            );
         }
         Preflight { servers, tls: Some(tls) }
     }

@@ -20,7 +20,7 @@ pub fn check_connection_options(options: &KubeOptions) -> Result<(), CommandErro
     if options.token_file.is_none() {
         return Err(usage("add the token for the cluster with --token-file FILE"));
     }
-    for (key, value, why) in [
+    for (key, value, reason) in [
         (
             "disposable",
             &options.disposable,
@@ -35,7 +35,7 @@ pub fn check_connection_options(options: &KubeOptions) -> Result<(), CommandErro
         let Some(value) = value else { continue };
         let file =
             json!({ "nodes": [{ "id": "n", "api_addr": "http://n:1" }], "token_file": "t", key: value });
-        attach_file_from_text(Path::new("cluster.yaml"), &file.to_string()).map_err(|_| usage(why))?;
+        attach_file_from_text(Path::new("cluster.yaml"), &file.to_string()).map_err(|_| usage(reason))?;
     }
     // A pipe can be read only once.
     let is_pipe = |path: &PathBuf| path.metadata().is_ok_and(|it| !it.is_file() && !it.is_dir());
@@ -48,7 +48,9 @@ pub fn check_connection_options(options: &KubeOptions) -> Result<(), CommandErro
         None => TlsMaterial::unverified(identity),
     };
     read.map(drop).map_err(|error| match error {
-        EndpointError::BadFile { what, why } => usage(format!("--{}: {why}", what.replace('_', "-"))),
+        EndpointError::BadFile { what, why: reason } => {
+            usage(format!("--{}: {reason}", what.replace('_', "-")))
+        }
         other => usage(other),
     })
 }

@@ -17,8 +17,13 @@ use vaultquake_model::PODS_PER_CLIENT;
 use vaultquake_run::fault::of_step;
 use vaultquake_scenario::find_named;
 
-pub fn role(scenarios: &[PathBuf], place: &KubeLocation, nodes: &[String], features: &KubeFeatures) -> Exit {
-    match text(scenarios, place, nodes, features) {
+pub fn role(
+    scenarios: &[PathBuf],
+    location: &KubeLocation,
+    nodes: &[String],
+    features: &KubeFeatures,
+) -> Exit {
+    match text(scenarios, location, nodes, features) {
         Ok(text) => {
             outln!("{}", text.trim_end());
             Exit::Pass
@@ -29,7 +34,7 @@ pub fn role(scenarios: &[PathBuf], place: &KubeLocation, nodes: &[String], featu
 
 fn text(
     scenarios: &[PathBuf],
-    place: &KubeLocation,
+    location: &KubeLocation,
     nodes: &[String],
     features: &KubeFeatures,
 ) -> Result<String, CommandError> {
@@ -43,9 +48,9 @@ fn text(
     if !nodes.is_empty() {
         actions.insert(ApiAction::Drain);
     }
-    let (set, pods) = servers(place)?;
+    let (set, pods) = servers(location)?;
     let namespace =
-        place.namespace.as_deref().ok_or_else(|| usage("name the namespace with --namespace NAME"))?;
+        location.namespace.as_deref().ok_or_else(|| usage("name the namespace with --namespace NAME"))?;
     let text = manifest(&Scope { namespace, set: &set, pods: &pods, nodes }, &actions).map_err(usage)?;
     // The text itself usually goes into a pipe.
     if nodes.is_empty() && actions.contains(&ApiAction::Drain) {
@@ -55,14 +60,14 @@ fn text(
 }
 
 /// The StatefulSet and its pods. Without a context nothing is asked, and three pods are assumed.
-fn servers(place: &KubeLocation) -> Result<(String, Vec<String>), CommandError> {
-    if let (None, Some(set)) = (&place.context, &place.statefulset) {
+fn servers(location: &KubeLocation) -> Result<(String, Vec<String>), CommandError> {
+    if let (None, Some(set)) = (&location.context, &location.statefulset) {
         return Ok((set.clone(), (0..3).map(|number| format!("{set}-{number}")).collect()));
     }
     runtime()?.block_on(async {
-        let stateful_sets = open(place).await?.namespaced().list("").await.map_err(setup_failed)?;
+        let stateful_sets = open(location).await?.namespaced().list("").await.map_err(setup_failed)?;
         let resources = Resources { stateful_sets, ..Resources::default() };
-        let servers = Installation::find(&resources, place.statefulset.as_deref()).map_err(usage)?;
+        let servers = Installation::find(&resources, location.statefulset.as_deref()).map_err(usage)?;
         Ok((servers.name().to_owned(), servers.pod_names()))
     })
 }

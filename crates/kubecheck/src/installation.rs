@@ -99,8 +99,10 @@ impl<'r> Installation<'r> {
 
     /// Those of the objects that are in its namespace. A file may have several, or name none.
     pub fn near<K: Object>(&self, objects: &'r [K]) -> impl Iterator<Item = &'r K> + use<'r, K> {
-        let own = self.set.metadata.namespace.as_ref();
-        objects.iter().filter(move |it| it.metadata().namespace.as_ref().zip(own).is_none_or(|(a, b)| a == b))
+        let namespace = self.set.metadata.namespace.as_ref();
+        objects
+            .iter()
+            .filter(move |it| it.metadata().namespace.as_ref().zip(namespace).is_none_or(|(a, b)| a == b))
     }
 
     pub fn container_name(&self) -> &'r str {

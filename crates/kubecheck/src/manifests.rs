@@ -122,7 +122,7 @@ pub fn tidy(value: &mut Value) {
                     (key, Value::Object(map)) if OF_STRINGS.contains(&key) => {
                         map.values_mut().for_each(quote)
                     }
-                    ("args" | "command" | "values", Value::Array(words)) => words.iter_mut().for_each(quote),
+                    ("args" | "command" | "values", Value::Array(items)) => items.iter_mut().for_each(quote),
                     ("name" | "namespace" | "value", scalar) => quote(scalar),
                     _ => {}
                 }

@@ -116,14 +116,15 @@ impl Resources {
         // Older versions, such as `policy/v1beta1`, have the same fields.
         object["apiVersion"] = K::API_VERSION.into();
         let name = object["metadata"]["name"].as_str().unwrap_or_default().to_owned();
-        let typed = serde_path_to_error::deserialize(object).map_err(manifests::wrong_type).map_err(|why| {
-            self.unread.push(K::KIND);
-            self.unreadable.push(format!(
-                "the {} {name} in line {} cannot be read: {why}",
-                K::KIND,
-                origin.line
-            ));
-        });
+        let typed =
+            serde_path_to_error::deserialize(object).map_err(manifests::wrong_type).map_err(|reason| {
+                self.unread.push(K::KIND);
+                self.unreadable.push(format!(
+                    "the {} {name} in line {} cannot be read: {reason}",
+                    K::KIND,
+                    origin.line
+                ));
+            });
         self.origins.insert((K::KIND, name), origin);
         typed.ok()
     }

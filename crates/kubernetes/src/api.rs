@@ -27,15 +27,15 @@ pub enum KubeError {
     Config(#[source] vaultquake_model::error::Error),
     #[error("{what}: {message}")]
     Refused { what: String, code: u16, message: String },
-    #[error("{what}: {why}")]
-    Failed { what: String, why: String },
+    #[error("{what}: {reason}")]
+    Failed { what: String, reason: String },
 }
 
 type Result<T, E = KubeError> = std::result::Result<T, E>;
 
 impl KubeError {
     pub fn failed(what: &str, reason: impl ToString) -> Self {
-        Self::Failed { what: what.to_owned(), why: reason.to_string() }
+        Self::Failed { what: what.to_owned(), reason: reason.to_string() }
     }
 
     pub fn is_code(&self, wanted: u16) -> bool {
@@ -59,7 +59,7 @@ impl KubeError {
             other => {
                 // Only the innermost cause says more than `client error (Connect)`.
                 let causes = std::iter::successors(Some(&other as &dyn Error), |error| Error::source(*error));
-                Self::Failed { what, why: causes.last().map(ToString::to_string).unwrap_or_default() }
+                Self::Failed { what, reason: causes.last().map(ToString::to_string).unwrap_or_default() }
             }
         }
     }
@@ -81,10 +81,10 @@ pub struct Handle<K> {
 }
 
 /// A kind of object that the API reads and writes.
-pub trait Kind: Resource + Clone + Debug + Serialize + DeserializeOwned {}
-impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> Kind for K {}
+pub trait ApiErrorKind: Resource + Clone + Debug + Serialize + DeserializeOwned {}
+impl<K: Resource + Clone + Debug + Serialize + DeserializeOwned> ApiErrorKind for K {}
 
-impl<K: Kind> Handle<K> {
+impl<K: ApiErrorKind> Handle<K> {
     /// For subresources and options, together with [`KubeApi::request`].
     pub fn raw(&self) -> &Api<K> {
         &self.api
@@ -93,8 +93,9 @@ impl<K: Kind> Handle<K> {
     /// The request in the words of `kubectl`.
     fn what(&self, verb: &str, name: Option<&str>) -> String {
         let name = name.map(|name| format!("/{name}")).unwrap_or_default();
-        let place = self.namespace.as_ref().map(|name| format!(" in namespace {name}")).unwrap_or_default();
-        format!("{verb} {}{name}{place}", self.plural)
+        let in_namespace =
+            self.namespace.as_ref().map(|name| format!(" in namespace {name}")).unwrap_or_default();
+        format!("{verb} {}{name}{in_namespace}", self.plural)
     }
 
     pub async fn get(&self, name: &str) -> Result<K> {
@@ -348,6 +349,6 @@ impl KubeApi {
         let stream = forwarder.take_stream(port);
         // The forwarder ends with its last stream.
         tokio::spawn(forwarder.join());
-        stream.ok_or_else(|| KubeError::Failed { what, why: "there is no stream".to_owned() })
+        stream.ok_or_else(|| KubeError::Failed { what, reason: "there is no stream".to_owned() })
     }
 }

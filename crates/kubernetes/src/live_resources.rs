@@ -21,8 +21,10 @@ pub async fn read(api: &KubeApi) -> Result<Resources, KubeError> {
     };
     all.quotas = if_allowed(&mut all.unread, api.namespaced().list("").await)?;
     all.limit_ranges = if_allowed(&mut all.unread, api.namespaced().list("").await)?;
-    all.namespaces =
-        if_allowed(&mut all.unread, api.cluster_wide().get(&api.namespace).await.map(|own| vec![own]))?;
+    all.namespaces = if_allowed(
+        &mut all.unread,
+        api.cluster_wide().get(&api.namespace).await.map(|namespace| vec![namespace]),
+    )?;
     all.volumes = if_allowed(&mut all.unread, api.cluster_wide().list("").await)?;
     all.nodes = if_allowed(&mut all.unread, api.cluster_wide().list("").await)?;
     Ok(all)

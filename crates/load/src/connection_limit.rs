@@ -17,10 +17,10 @@ const IN_FLIGHT_MIN: usize = 256;
 
 pub struct ConnectionLimit {
     in_flight_max: usize,
-    state: Mutex<State>,
+    state: Mutex<LimitState>,
 }
 
-struct State {
+struct LimitState {
     in_flight: usize,
     /// The requests since the last response, and when the first and the last of them were sent.
     unanswered: usize,
@@ -29,7 +29,7 @@ struct State {
     waiting: VecDeque<oneshot::Sender<()>>,
 }
 
-impl State {
+impl LimitState {
     fn send(&mut self, now: Instant) {
         if self.unanswered == 0 {
             self.first_sent = now;
@@ -47,8 +47,13 @@ impl State {
 impl ConnectionLimit {
     pub fn new(rate: f64) -> Self {
         let now = Instant::now();
-        let state =
-            State { in_flight: 0, unanswered: 0, first_sent: now, last_sent: now, waiting: VecDeque::new() };
+        let state = LimitState {
+            in_flight: 0,
+            unanswered: 0,
+            first_sent: now,
+            last_sent: now,
+            waiting: VecDeque::new(),
+        };
         Self { in_flight_max: (rate as usize).max(IN_FLIGHT_MIN), state: Mutex::new(state) }
     }
 

@@ -26,11 +26,11 @@ impl Certificate {
 
 #[derive(Default)]
 pub struct Certificates {
-    state: Mutex<State>,
+    state: Mutex<CertificatesState>,
 }
 
 #[derive(Default)]
-struct State {
+struct CertificatesState {
     issued: VecDeque<Arc<Certificate>>,
     /// The number of certificates, counted from the oldest, for which a revocation was sent.
     taken: usize,
@@ -45,7 +45,7 @@ impl Certificates {
     }
 
     pub fn keep(&self, serial: &str, der: Vec<u8>) {
-        let State { issued, taken, journal, .. } = &mut *self.state.lock().unwrap();
+        let CertificatesState { issued, taken, journal, .. } = &mut *self.state.lock().unwrap();
         if issued.len() >= IN_MEMORY
             && let Some(journal) = journal.as_ref()
             && let Some(oldest) = issued.pop_front()
@@ -65,7 +65,7 @@ impl Certificates {
     }
 
     pub fn was_revoked(&self, serial: &str) {
-        let State { revoked, journal, .. } = &mut *self.state.lock().unwrap();
+        let CertificatesState { revoked, journal, .. } = &mut *self.state.lock().unwrap();
         if journal.is_some() && revoked.len() >= IN_MEMORY {
             revoked.pop_front();
         }

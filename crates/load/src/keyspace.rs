@@ -338,11 +338,11 @@ mod tests {
     #[test]
     fn only_a_whole_value_of_another_secret_is_foreign() {
         let keys = keyspace();
-        let own = keys.fresh_value();
+        let fresh = keys.fresh_value();
         let other = keys.fresh_value();
-        let is_foreign = |text: &str| keys.shows_only_foreign_values(text, |value| value == own);
+        let is_foreign = |text: &str| keys.shows_only_foreign_values(text, |value| value == fresh);
         assert!(is_foreign(&format!("api_secret: {other}xxx")));
-        for text in ["", "Success!", &own, &format!("{other} {own}"), &other[..other.len() - 1]] {
+        for text in ["", "Success!", &fresh, &format!("{other} {fresh}"), &other[..other.len() - 1]] {
             assert!(!is_foreign(text), "{text}");
         }
     }

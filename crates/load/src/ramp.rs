@@ -32,10 +32,10 @@ const SPARE: usize = 16;
 
 pub struct StageMeter {
     objective_us: u64,
-    state: Mutex<State>,
+    state: Mutex<RampState>,
 }
 
-struct State {
+struct RampState {
     rate: Rate,
     turns: Arc<Semaphore>,
     /// How long requests may take on average before they have to wait for a turn.
@@ -51,7 +51,7 @@ struct State {
     looks_closely: bool,
 }
 
-impl State {
+impl RampState {
     fn error_share(&self) -> f64 {
         self.errors as f64 / self.latency_us.len().max(1) as f64
     }
@@ -74,7 +74,7 @@ pub enum Next {
 impl StageMeter {
     pub fn new(objective_us: u64) -> Self {
         let latency_us = Histogram::new_with_bounds(1, 60_000_000, 2).expect("bounds are in order");
-        let state = State {
+        let state = RampState {
             rate: Rate(0.0),
             turns: Arc::new(Semaphore::new(SPARE)),
             allowed_us: objective_us,

@@ -66,11 +66,11 @@ impl<'s> ReleaseMatcher<'s> {
             if !versions.contains(&AND_EARLIER) {
                 return None;
             }
-            let own = Version::parse(&server.version)?;
+            let actual = Version::parse(&server.version)?;
             let seen = versions.iter().filter_map(|name| Some((Version::parse(name)?, *name)));
-            let (_, next) = seen.filter(|(release, _)| *release > own).min()?;
+            let (_, next) = seen.filter(|(release, _)| *release > actual).min()?;
             let mut fixes = versions.iter().filter_map(|name| Version::parse(name.strip_prefix(FIXED_IN)?));
-            if fixes.all(|fix| fix > own) { Some((ReleaseMatch::Earlier, next.to_owned())) } else { None }
+            if fixes.all(|fix| fix > actual) { Some((ReleaseMatch::Earlier, next.to_owned())) } else { None }
         }
     }
 }
@@ -86,7 +86,7 @@ impl Server {
     /// of a file. `None` if this one is listed itself, or is neither newer than all nor a later release of a
     /// listed series.
     pub fn inherits_from<'a>(&self, listed: impl IntoIterator<Item = (&'a str, &'a str)>) -> Option<Server> {
-        let own = Version::parse(&self.version)?;
+        let actual = Version::parse(&self.version)?;
         let versions: Vec<&str> = listed
             .into_iter()
             .filter(|(product, _)| *product == self.product)
@@ -96,9 +96,9 @@ impl Server {
             return None;
         }
         let releases = versions.iter().filter_map(|version| Some((Version::parse(version)?, *version)));
-        let (before, after): (Vec<_>, Vec<_>) = releases.partition(|(release, _)| *release <= own);
+        let (before, after): (Vec<_>, Vec<_>) = releases.partition(|(release, _)| *release <= actual);
         let (newest, version) = before.into_iter().max()?;
-        if after.is_empty() || newest.series() == own.series() {
+        if after.is_empty() || newest.series() == actual.series() {
             Some(Server { product: self.product.clone(), version: version.to_owned() })
         } else {
             None

@@ -98,8 +98,10 @@ fn name_leader(cluster: &mut PlannedCluster, today: &Today) -> Option<Obstacle> 
     let of_raft = of_raft.map(|address| PlannedNode::placeholder(address.host));
     let is_its = |node: &PlannedNode| {
         today.leader["leader_address"] == *node.address
-            || of_raft.as_ref().is_some_and(|own| {
-                cluster.method == UpgradeMethod::Pods && own.pod().is_some() && own.pod() == node.pod()
+            || of_raft.as_ref().is_some_and(|raft_name| {
+                cluster.method == UpgradeMethod::Pods
+                    && raft_name.pod().is_some()
+                    && raft_name.pod() == node.pod()
             })
     };
     let by_address = || cluster.nodes.iter().position(is_its);

@@ -79,7 +79,8 @@ impl Upgrade<'_> {
         let is_a_move = run.from.server.product != run.last_server().server.product;
         let method = self.sources.upgrade_method();
         let scenario = &mut run.scenario;
-        let has_nginx = scenario.deployment.client_path.balancers.iter().any(|own| own.kind.is_nginx());
+        let has_nginx =
+            scenario.deployment.client_path.balancers.iter().any(|balancer| balancer.kind.is_nginx());
         if method == UpgradeMethod::Replacement
             && (scenario.blueprint.nodes < 3 || has_nginx || !self.options.to_files.is_empty())
         {
@@ -132,10 +133,10 @@ impl Upgrade<'_> {
             let key = |it: &NodeHost| {
                 (it.names.clone(), it.config.first().map(|file| file.path.file_name().map(ToOwned::to_owned)))
             };
-            let own =
+            let next_host =
                 [in_order].into_iter().chain(&next.hosts).find(|it| key(it) == key(host)).unwrap_or(in_order);
-            host.next_config = own.config.clone();
-            host.next_environment = Some(own.environment.clone());
+            host.next_config = next_host.config.clone();
+            host.next_environment = Some(next_host.environment.clone());
         }
         let mut of_copy = scenario.clone();
         of_copy.deployment.config = next.config;
@@ -154,7 +155,7 @@ impl Upgrade<'_> {
                 .unwrap_or(0),
             nodes,
             balancer_switch: balancer.map(|_| self.twin.spec.timing.switch),
-            admin_socket: balancer.and_then(|own| own.admin_socket()).map(str::to_owned),
+            admin_socket: balancer.and_then(|balancer| balancer.admin_socket()).map(str::to_owned),
             has_new_files: !self.options.to_files.is_empty(),
             has_new_plugins: self.options.to_plugins.is_some(),
         }

@@ -36,7 +36,7 @@ pub fn assemble(
 ) -> (CopyFacts, RehearsalFacts) {
     let mut facts = copied.observed();
     let mut seen = sides.facts;
-    let failure = failure.map(|why| Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why });
+    let failure = failure.map(|reason| Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why: reason });
     facts.broken_off = sides.aborted.or(facts.broken_off).or(failure);
     facts.before = facts.before.or(sides.before);
     facts.control = facts.control.or(sides.control);
@@ -66,7 +66,8 @@ pub fn without_snapshot(
 ) -> (CopyFacts, RehearsalFacts) {
     let none = SnapshotFacts { bytes: 0, taken_at: None, restore_ms: None };
     let mut facts = CopyFacts::new(run.from.in_words(), run.last_server().in_words(), began_at, none);
-    facts.broken_off = failure.map(|why| Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why });
+    facts.broken_off =
+        failure.map(|reason| Aborted { stage: CopyStage::Upgrade, by: Cause::Other, why: reason });
     facts.took_ms = Timestamp::now().duration_since(began_at).as_secs_f64() * 1e3;
     let mut seen = RehearsalFacts::default();
     seen.lacks_snapshot = true;
@@ -198,7 +199,7 @@ fn last_words(run: &SavedRun, node: &NodeId) -> Option<String> {
             let lines = failure.said.iter().map(String::as_str).skip_while(|line| *line != first);
             let continued =
                 lines.skip(1).take_while(|line| *line != first && !line.contains(" [INFO]")).take(2);
-            Some(continued.fold(first.to_owned(), |words, line| format!("{words} {line}")))
+            Some(continued.fold(first.to_owned(), |message, line| format!("{message} {line}")))
         }
         _ => None,
     })

@@ -141,8 +141,8 @@ fn fired(row: &AlertRow, firings: &[Firing]) -> String {
         let about = if instance.is_empty() { String::new() } else { format!("{instance}: ") };
         format!("{about}{when}{}", lasted(firing_ms, resolved_ms))
     };
-    let own = firings.iter().filter(|it| it.alert == row.alert && it.form == row.form);
-    match own.map(|it| one(&it.instance, it.firing_ms, it.resolved_ms)).collect::<Vec<_>>() {
+    let of_rule = firings.iter().filter(|it| it.alert == row.alert && it.form == row.form);
+    match of_rule.map(|it| one(&it.instance, it.firing_ms, it.resolved_ms)).collect::<Vec<_>>() {
         // An older result has only the first.
         all if all.is_empty() => one(&row.instance, firing_ms, row.resolved_ms),
         all => listed(all),

@@ -20,7 +20,7 @@ pub fn comparison(compared: &RunComparison) -> String {
         (Change::NoneShown, "without a significant difference"),
         (Change::TooFewRuns, "with too few runs"),
     ]
-    .map(|(change, words)| format!("{} {words}", figures().filter(|it| it.change == change).count()));
+    .map(|(change, caption)| format!("{} {caption}", figures().filter(|it| it.change == change).count()));
     let failing = |name| group![Block::Gap, Line.text(format!("{name} fails in B and never in A"))];
     let text = group![
         each(&compared.differing, |what| Line.text(format!("not the same: {what}"))),

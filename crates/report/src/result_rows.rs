@@ -183,12 +183,12 @@ pub fn nothing_was_judged(result: &RunResult) -> bool {
 /// The reasons from the result. If there are none although the run did not pass, a sentence that says so.
 pub fn reasons(result: &RunResult) -> Vec<String> {
     if result.reasons.is_empty() && result.verdict != Verdict::Pass {
-        let why = if nothing_was_judged(result) {
+        let reason = if nothing_was_judged(result) {
             "There is no data for any objective or invariant."
         } else {
             "The result names no reason."
         };
-        return vec![why.to_owned()];
+        return vec![reason.to_owned()];
     }
     result.reasons.iter().map(|reason| with_all_violations(result, reason)).collect()
 }

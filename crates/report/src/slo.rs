@@ -64,7 +64,7 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
             None
         };
         let summary = in_short(first);
-        Lead.text(format!("{}: {summary}.{}", place(first), more.unwrap_or_default()))
+        Lead.text(format!("{}: {summary}.{}", location_of(first), more.unwrap_or_default()))
     });
     let mut changes: Vec<_> = slo.changes.iter().take(CHANGES_MAX).cloned().collect();
     if slo.changes.len() > CHANGES_MAX {
@@ -276,7 +276,7 @@ fn chart(number: usize, promise: &PromiseRow) -> Span {
     )
 }
 
-fn place(finding: &NightFinding) -> String {
+fn location_of(finding: &NightFinding) -> String {
     let kind = match finding.key.kind {
         FindingKind::Violation => "Safety violation",
         FindingKind::Failure => "Failure",
@@ -331,8 +331,8 @@ fn remarks(finding: &NightFinding) -> String {
 fn findings(findings: &[&NightFinding]) -> Table {
     let rows = findings.iter().map(|finding| {
         let title = match finding.folder.clone() {
-            Some(folder) => Text::from(Span::Link { folder, text: place(finding) }),
-            None => place(finding).into(),
+            Some(folder) => Text::from(Span::Link { folder, text: location_of(finding) }),
+            None => location_of(finding).into(),
         };
         let status = badge_style(verdict_of(finding), finding.decides).text(finding.status.name());
         row![status, title + format!(": {}. ", in_short(finding)) + Muted.text(remarks(finding))]
@@ -378,7 +378,8 @@ pub fn slo_junit(suite: &str, slo: &SloReport) -> String {
         check(format!("{} {}", row.id, row.target), false, row.status.verdict(), text)
     });
     let findings = slo.findings.iter().map(|finding| {
-        let name = format!("{}: {}", place(finding), finding.key.code.as_ref().unwrap_or(&finding.key.check));
+        let name =
+            format!("{}: {}", location_of(finding), finding.key.code.as_ref().unwrap_or(&finding.key.check));
         check(
             name,
             finding.decides,

@@ -98,9 +98,9 @@ pub fn shards_index(
 }
 
 fn section(number: usize, trend: &ScenarioTrend) -> Block {
-    let rows = trend.figures.iter().enumerate().map(|(place, row)| {
+    let rows = trend.figures.iter().enumerate().map(|(index, row)| {
         let name = Plain.text(slo_labels::title(&row.id)) + Muted.text(&row.id);
-        let chart = Span::Block(Block::Svg(trend_line(&format!("t{number}-{place}"), row)));
+        let chart = Span::Block(Block::Svg(trend_line(&format!("t{number}-{index}"), row)));
         row![name, row.points.len().to_string(), chart, last(row), band(row), change(row)]
     });
     let columns = [

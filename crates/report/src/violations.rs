@@ -22,7 +22,7 @@ pub struct Kind<'r> {
 pub fn kinds(row: &InvariantRow) -> Vec<Kind<'_>> {
     let nodes: BTreeSet<String> =
         row.violations.iter().flat_map(occasions).filter_map(|occasion| occasion.node).collect();
-    let mut groups: Vec<Group> = Vec::new();
+    let mut groups: Vec<ViolationGroup> = Vec::new();
     for violation in &row.violations {
         let (pattern, node) = pattern(violation, &nodes);
         let same = groups.iter().position(|group| {
@@ -36,11 +36,12 @@ pub fn kinds(row: &InvariantRow) -> Vec<Kind<'_>> {
         } else {
             let first = groups.iter().find(|group| group.pattern == pattern);
             let rank = first.map_or(groups.len(), |group| group.rank);
-            groups.push(Group { pattern, node, rank, alike: vec![violation] });
+            groups.push(ViolationGroup { pattern, node, rank, alike: vec![violation] });
         }
     }
     groups.sort_by_key(|group| (group.is_known(), group.rank, Reverse(group.alike.len())));
-    let is_headline = |i: usize, group: &Group| i == 0 && !group.is_known() && row.verdict == Verdict::Fail;
+    let is_headline =
+        |i: usize, group: &ViolationGroup| i == 0 && !group.is_known() && row.verdict == Verdict::Fail;
     let kinds = groups.iter().enumerate().map(|(i, group)| Kind {
         example: group.alike[0],
         sentence: group.sentence(row, i == 0),
@@ -97,7 +98,7 @@ fn unlisted_in_old_note(row: &InvariantRow, known: bool) -> u64 {
     row.note.split("; ").filter_map(missing).sum()
 }
 
-struct Group<'r> {
+struct ViolationGroup<'r> {
     pattern: String,
     node: String,
     /// Groups with the same pattern have the same rank.
@@ -106,7 +107,7 @@ struct Group<'r> {
     alike: Vec<&'r Violation>,
 }
 
-impl Group<'_> {
+impl ViolationGroup<'_> {
     fn is_known(&self) -> bool {
         self.alike[0].known.is_some()
     }

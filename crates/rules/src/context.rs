@@ -4,7 +4,7 @@ use crate::details::*;
 use crate::facts::*;
 use crate::running::Record;
 use crate::uncertain::{Guesses, Uncertain};
-use crate::{Code, Finding, Harm, Place, Placed};
+use crate::{Code, Finding, Harm, Located, SourceLocation};
 use vaultquake_model::Product;
 
 pub struct Rule {
@@ -156,7 +156,7 @@ impl<'d> Context<'d> {
         self.facts(FactName::Restarts).restarts.value().copied()
     }
 
-    pub fn audit_devices(&self) -> &'d [Placed<AuditDevice>] {
+    pub fn audit_devices(&self) -> &'d [Located<AuditDevice>] {
         self.facts(FactName::Audit).audit.value().map_or(&[], Vec::as_slice)
     }
 
@@ -197,7 +197,7 @@ impl<'d> Context<'d> {
         self.balancer().filter(|balancer| {
             balancer.failure.is_none()
                 && balancer.listed_nodes != Some(1)
-                && (balancer.listed_nodes.is_some() && self.place_of(FactName::Nodes).is_none()
+                && (balancer.listed_nodes.is_some() && self.location_of(FactName::Nodes).is_none()
                     || self.nodes() > 1)
         })
     }
@@ -215,8 +215,8 @@ impl<'d> Context<'d> {
     }
 
     /// `None` unless the fact was stated or read.
-    pub fn place_of(&self, name: FactName) -> Option<Place> {
-        self.input.sheet.iter().find(|row| row.fact == name)?.place.clone()
+    pub fn location_of(&self, name: FactName) -> Option<SourceLocation> {
+        self.input.sheet.iter().find(|row| row.fact == name)?.location.clone()
     }
 
     /// `None` if a linter or an earlier rule has reported one of these.
@@ -234,29 +234,34 @@ impl<'d> Context<'d> {
     }
 
     /// A finding with the summary, the harm and the advice of the rule.
-    pub fn finding(&self, place: &Place) -> Finding {
-        self.report(self.rule.summary, place)
+    pub fn finding(&self, location: &SourceLocation) -> Finding {
+        self.report(self.rule.summary, location)
     }
 
     /// The same in other words.
-    pub fn report(&self, what: impl Into<String>, place: &Place) -> Finding {
-        self.report_at(what, [place.clone()])
+    pub fn report(&self, what: impl Into<String>, index: &SourceLocation) -> Finding {
+        self.report_at(what, [index.clone()])
     }
 
-    pub fn report_at(&self, what: impl Into<String>, places: impl IntoIterator<Item = Place>) -> Finding {
-        Finding { what: what.into(), ..self.rule.finding(self.code).at(places) }
+    pub fn report_at(
+        &self,
+        what: impl Into<String>,
+        locations: impl IntoIterator<Item = SourceLocation>,
+    ) -> Finding {
+        Finding { what: what.into(), ..self.rule.finding(self.code).at(locations) }
     }
 
     /// One finding for all places that have the property. `{name}` in `what` stands for the name of the
     /// first.
     pub fn report_property(&self, property: Property, what: &str) -> Option<Finding> {
-        let all = self.details.sightings.iter().filter(|sighting| sighting.property == property);
-        let first = all.clone().min_by_key(|sighting| !sighting.place.is_certain())?;
-        let as_certain = all.filter(|sighting| sighting.place.is_certain() == first.place.is_certain());
-        let mut places: Vec<_> = as_certain.map(|sighting| self.read(&sighting.place).clone()).collect();
+        let all = self.details.observations.iter().filter(|sighting| sighting.property == property);
+        let first = all.clone().min_by_key(|sighting| !sighting.location.is_certain())?;
+        let as_certain = all.filter(|sighting| sighting.location.is_certain() == first.location.is_certain());
+        let mut locations: Vec<_> =
+            as_certain.map(|sighting| self.read(&sighting.location).clone()).collect();
         let mut seen = std::collections::BTreeSet::new();
-        places.retain(|place| seen.insert(place.clone()));
-        let finding = self.report_at(what.replace("{name}", &first.name), places);
+        locations.retain(|location| seen.insert(location.clone()));
+        let finding = self.report_at(what.replace("{name}", &first.name), locations);
         Some(finding.advising(format!("{} {}", self.rule.advice, first.effect_of_edit).trim_end()))
     }
 }

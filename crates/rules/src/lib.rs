@@ -20,5 +20,5 @@ pub use rules::{check, guesses_of, rule};
 pub use uncertain::Uncertain;
 
 use facts::*;
-use vaultquake_configcheck::place::{Place, Placed};
+use vaultquake_configcheck::location::{Located, SourceLocation};
 use vaultquake_configcheck::{Code, Event, Finding, Harm};

@@ -15,7 +15,7 @@ impl<T> Uncertain<T> {
         Self { value, guess: guess.map(str::to_owned) }
     }
 
-    pub fn doubt(&mut self, guess: &str) {
+    pub fn mark_uncertain(&mut self, guess: &str) {
         self.guess.get_or_insert_with(|| guess.to_owned());
     }
 

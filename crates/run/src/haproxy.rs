@@ -144,7 +144,7 @@ mod tests {
         let table = "S.2.1.0.pxname.1:K:str:v\nS.2.1.1.svname.1:K:str:a\nS.2.1.17.status.1:S:str:DOWN\n\
                      S.2.1.56.last_chk.1:M:str:a: b\nS.3.1.36.check_status.1:M:str:* INI\n";
         assert!(!Checks::parse(table, None).are_complete());
-        let own = Checks::parse(table, Some("v"));
-        assert_eq!((own.are_complete(), &*own.describe()), (true, "a: DOWN (a: b)"));
+        let checks = Checks::parse(table, Some("v"));
+        assert_eq!((checks.are_complete(), &*checks.describe()), (true, "a: DOWN (a: b)"));
     }
 }

@@ -20,11 +20,11 @@ pub type Trap = mpsc::UnboundedSender<oneshot::Sender<()>>;
 pub struct Ledger {
     pub id: String,
     pub journal: Journal,
-    state: Mutex<State>,
+    state: Mutex<LedgerState>,
 }
 
 #[derive(Default)]
-struct State {
+struct LedgerState {
     /// By the token or the id of the lease.
     numbers: HashMap<String, u32>,
     credentials: Vec<Held>,
@@ -45,7 +45,7 @@ struct Held {
     issued: IssuedCredential,
     expires_ms: f64,
     /// Whether the application's last word on it was a renewal that failed.
-    is_in_doubt: bool,
+    is_uncertain: bool,
     is_revoked: bool,
 }
 
@@ -54,7 +54,7 @@ impl Ledger {
         Self { id: id.to_owned(), journal: journal.clone(), state: Mutex::default() }
     }
 
-    fn state(&self) -> MutexGuard<'_, State> {
+    fn state(&self) -> MutexGuard<'_, LedgerState> {
         self.state.lock().unwrap()
     }
 
@@ -87,7 +87,7 @@ impl Ledger {
     }
 
     pub fn note_revocation(&self, credential: u32) {
-        self.state().credentials[credential as usize].is_in_doubt = true;
+        self.state().credentials[credential as usize].is_uncertain = true;
         self.record(ApplicationEvent::Revoked { credential, by_fault: true });
     }
 
@@ -117,7 +117,7 @@ impl Ledger {
         let state = self.state();
         let now_ms = self.journal.now_ms();
         let held = |number: u32| &state.credentials[number as usize];
-        let is_fine = |it: &Held| it.is_revoked || !it.is_in_doubt && it.expires_ms > now_ms;
+        let is_fine = |it: &Held| it.is_revoked || !it.is_uncertain && it.expires_ms > now_ms;
         let mut newest = state.newest.values().map(|number| held(*number));
         state.is_served && newest.all(|it| is_fine(it) && it.issued.token.map(held).is_none_or(is_fine))
     }
@@ -183,7 +183,7 @@ impl Ledger {
         Exchange { ledger: self, request, revokes: does("revoke"), sent_ms: self.journal.now_ms() }
     }
 
-    fn issue(&self, state: &mut State, secret: &str, mut issued: IssuedCredential) -> u32 {
+    fn issue(&self, state: &mut LedgerState, secret: &str, mut issued: IssuedCredential) -> u32 {
         let number = state.credentials.len() as u32;
         issued.number = number;
         state.numbers.insert(secret.to_owned(), number);
@@ -193,7 +193,7 @@ impl Ledger {
         state.newest.insert(issued.source.clone(), number);
         self.record(ApplicationEvent::Issued(issued.clone()));
         let expires_ms = self.journal.now_ms() + f64::from(issued.ttl_s) * 1e3;
-        state.credentials.push(Held { issued, expires_ms, is_in_doubt: false, is_revoked: false });
+        state.credentials.push(Held { issued, expires_ms, is_uncertain: false, is_revoked: false });
         number
     }
 }
@@ -274,7 +274,7 @@ impl Drop for Exchange<'_> {
         let request = std::mem::take(&mut self.request);
         let mut state = self.ledger.state();
         if let Some(number) = request.renews {
-            state.credentials[number as usize].is_in_doubt = !request.is_served();
+            state.credentials[number as usize].is_uncertain = !request.is_served();
         }
         if request.is_rejected() && state.rejected.len() < REJECTED_MAX {
             state.rejected.insert(request.clone());

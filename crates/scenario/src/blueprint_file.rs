@@ -73,9 +73,9 @@ pub fn blueprint_from_text(path: &Path, text: &str) -> Result<Blueprint, FileErr
 fn built_in_help(name: &str) -> String {
     let built_in = list(built_in_blueprints());
     let near = nearest(name, built_in_blueprints()).map(|near| format!("did you mean `{near}`? "));
-    let words =
+    let help =
         format!("built-in blueprints: {built_in}; the path of a file needs a slash, such as `./mine.yaml`");
-    near.unwrap_or_default() + &words
+    near.unwrap_or_default() + &help
 }
 
 /// Each is parsed once, because a suite names it for each of its scenarios.

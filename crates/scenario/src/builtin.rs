@@ -41,8 +41,8 @@ pub(super) fn path_of(name: &str) -> PathBuf {
 /// The text of an embedded file.
 pub fn shipped_text(path: &Path) -> Option<&'static str> {
     let name = shipped_name(path)?;
-    let place = FILES.binary_search_by_key(&name.as_str(), |(known, _)| known).ok()?;
-    Some(FILES[place].1)
+    let index = FILES.binary_search_by_key(&name.as_str(), |(known, _)| known).ok()?;
+    Some(FILES[index].1)
 }
 
 /// All files below an embedded folder; none for any other path.

@@ -95,12 +95,12 @@ fn with_blueprint_at(path: &Path, text: &str, blueprint: &str) -> Result<String,
         blueprint: Text,
     }
     let named = yaml::parse::<Naming>(&Source::new(path, text))?.blueprint;
-    let place = named.referenced;
+    let location = named.referenced;
     let lines = text.split_inclusive('\n').zip(1..).map(|(line, number)| {
-        if number != place.line() {
+        if number != location.line() {
             return line.to_owned();
         }
-        let before = line.chars().zip(1..).take_while(|(_, column)| *column < place.column());
+        let before = line.chars().zip(1..).take_while(|(_, column)| *column < location.column());
         let before: String = before.map(|(character, _)| character).collect();
         let after = line[before.len()..].replacen(&named.value, blueprint, 1);
         before + &after

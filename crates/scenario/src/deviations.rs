@@ -41,10 +41,10 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
         }
     }
     if scenario.blueprint.seal.kind.opens_itself() {
-        overrides.push(seal::words(scenario.blueprint.seal.kind).to_owned());
+        overrides.push(seal::describe(scenario.blueprint.seal.kind).to_owned());
     }
     if scenario.blueprint.has_collector() {
-        overrides.push(audit::words(&scenario.blueprint));
+        overrides.push(audit::describe(&scenario.blueprint));
     }
     for step in scenario.timeline.iter().filter(|step| step.fault == FaultKind::Expire) {
         if let (Some(ttl), Target::Credential(credential)) = (step.ttl, &step.target)
@@ -71,7 +71,7 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
     }
     overrides.extend(crate::validate::client_path::differences(scenario));
     overrides.extend(
-        scenario.deployment.membership.autopilot.words().map(|words| format!("autopilot with {words}")),
+        scenario.deployment.membership.autopilot.words().map(|settings| format!("autopilot with {settings}")),
     );
     if scenario.server.open_metrics {
         let sentence = "metrics are given to everybody (unauthenticated_metrics_access), the server's \

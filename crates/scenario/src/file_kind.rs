@@ -49,7 +49,8 @@ impl FileKind {
             _ => None,
         });
         let is_scenario = keys.contains_key("blueprint") && keys.contains_key("load");
-        let by_key = OWN_KEYS.iter().find(|(_, own)| own.iter().any(|key| keys.contains_key(*key)));
+        let by_key =
+            OWN_KEYS.iter().find(|(_, kind_keys)| kind_keys.iter().any(|key| keys.contains_key(*key)));
         let by_name = match path.file_name()?.to_str() {
             Some("known-findings.yaml") => Some(Self::KnownFindings),
             Some("known-divergences.yaml") => Some(Self::KnownDivergences),

@@ -201,7 +201,7 @@ fn pattern(
 fn violation_code(checker: &mut ErrorCollector, text: &Text, row: &str) -> Option<ViolationCode> {
     let of_row: Vec<_> = ViolationCode::of_row(row).map(|code| (code.name(), code)).collect();
     let named = ViolationCode::ALL.iter().find(|code| code.name() == text.value);
-    if let Some(code) = named.filter(|code| of_row.iter().all(|(_, own)| own != *code)) {
+    if let Some(code) = named.filter(|code| of_row.iter().all(|(_, candidate)| candidate != *code)) {
         let names: Vec<_> = of_row.iter().map(|(name, _)| format!("`{name}`")).collect();
         let message = format!("the code `{}` belongs to {}", code.name(), code.row());
         let help = format!("the codes of `{}` are {}", shorten(row), names.join(", "));
@@ -279,14 +279,14 @@ mod tests {
         assert_eq!((alone[0].code.as_deref(), &alone[0].matches), (code, &None));
         let both = with("code: two-leaders-active\n    match: n1").unwrap();
         assert_eq!((both[0].code.as_deref(), both[0].matches.as_deref()), (code, Some("n1")));
-        for (keys, words) in [
+        for (keys, expected) in [
             ("", "neither `code` nor `match`"),
             ("code: two-leader-active", "did you mean `two-leaders-active`"),
             ("code: stale-read", "the code `stale-read` belongs to session"),
             ("code: two-leaders-active\n    match: \"\"", "the match is empty"),
         ] {
             let errors = with(keys).unwrap_err().to_string();
-            assert!(errors.contains(words), "{errors}");
+            assert!(errors.contains(expected), "{errors}");
         }
     }
 

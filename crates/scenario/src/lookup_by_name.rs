@@ -16,10 +16,10 @@ const FOLDER: &str = "scenarios";
 ///
 /// # Errors
 /// No file has the name, or several files have it.
-pub fn find_named(words: &[PathBuf]) -> Result<Vec<PathBuf>, FileErrors> {
+pub fn find_named(names: &[PathBuf]) -> Result<Vec<PathBuf>, FileErrors> {
     let mut found = Vec::new();
     let mut diagnostics = Vec::new();
-    for word in words {
+    for word in names {
         match look_for(Path::new(""), word) {
             Ok(path) => found.push(path),
             Err(diagnostic) => diagnostics.push(diagnostic),

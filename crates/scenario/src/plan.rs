@@ -100,13 +100,13 @@ fn phases(scenario: &Scenario) -> Vec<String> {
     if let Some(faults) = random_timeline::fault_phase(scenario) {
         let fault_to = Span(steady_to.0 + faults.0);
         let each = scenario.timeline.iter().any(|step| step.target == Target::Each);
-        let words =
+        let heading =
             match scenario.random.is_some() || scenario.timeline.iter().any(|step| !step.when.is_due()) {
                 true => "estimate: each fault waits for the cluster",
                 false if each => "minimum: each node waits for the cluster",
                 false => "the timeline below",
             };
-        lines.push(format!("{:<10} {:>7} to {:<7} {words}", "fault", steady_to, fault_to));
+        lines.push(format!("{:<10} {:>7} to {:<7} {heading}", "fault", steady_to, fault_to));
         lines.push(format!(
             "{:<10} {:>7} to {:<7} maximum; ends when every voter is healthy, then {} more of load",
             "recovery",
@@ -183,7 +183,8 @@ fn timeline(scenario: &Scenario) -> Vec<String> {
     let actions = scenario.actions.iter().map(|action| (action.at, describe_action(action)));
     let mut entries: Vec<(Span, String)> = steps.chain(actions).collect();
     entries.sort_by_key(|(at, _)| *at);
-    let entries = entries.into_iter().map(|(at, words)| format!("{:>7}  {words}", Span(start + at.0)));
+    let entries =
+        entries.into_iter().map(|(at, description)| format!("{:>7}  {description}", Span(start + at.0)));
     first.into_iter().chain(entries).collect()
 }
 
@@ -318,9 +319,14 @@ fn judged(scenario: &Scenario, detail: Detail) -> (Vec<String>, Vec<String>) {
     } else {
         Some(format!("{ACTIONS_ROW:<19} every action succeeds, or gets the status that the timeline names"))
     };
-    let own = scenario.own_expectations.iter().map(Assertion::words);
-    let gating =
-        scenario.expect.iter().map(|id| promise(scenario, id, detail)).chain(actions).chain(own).collect();
+    let expectations = scenario.own_expectations.iter().map(Assertion::words);
+    let gating = scenario
+        .expect
+        .iter()
+        .map(|id| promise(scenario, id, detail))
+        .chain(actions)
+        .chain(expectations)
+        .collect();
     (gating, also_judged(scenario).iter().map(|id| promise(scenario, id, detail)).collect())
 }
 
@@ -348,13 +354,13 @@ fn promise(scenario: &Scenario, id: &str, detail: Detail) -> String {
         && !scenario.is_unpromised(id)
     {
         let source = scenario.source_of_limit(objective);
-        let words = if detail == Detail::Full && source == objective.source {
+        let quotation = if detail == Detail::Full && source == objective.source {
             objective.words.as_ref()
         } else {
             None
         };
-        let words = words.map(|words| format!(": \"{words}\"")).unwrap_or_default();
-        return format!("{id:<19} {:<11} {source}{words}", objective.target.to_string());
+        let quotation = quotation.map(|quotation| format!(": \"{quotation}\"")).unwrap_or_default();
+        return format!("{id:<19} {:<11} {source}{quotation}", objective.target.to_string());
     }
     let meaning = Criterion::find(id).map_or("", |criterion| criterion.meaning);
     match ObjectiveId::from_name(id) {

@@ -187,7 +187,7 @@ fn check(
     check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
     let expect = expect::check(checker, &raw.expect, &features);
     let own_expectations =
-        assertion::check(checker, &raw.expect.value.own, members::with_joining(nodes, raw.steps()));
+        assertion::check(checker, &raw.expect.value.assertions, members::with_joining(nodes, raw.steps()));
     check_restore_into(checker, raw.recovery.as_ref(), expect.as_deref());
     let shows = expect::shown_violations(checker, raw.shows.as_deref().unwrap_or_default());
     let tags = tags(checker, raw);

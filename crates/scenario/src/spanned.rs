@@ -87,6 +87,6 @@ impl<T: JsonSchema> JsonSchema for Spanned<T> {
 }
 
 /// Where a key that may be missing stands, whatever its type.
-pub(crate) fn place<T>(key: &Option<Spanned<T>>) -> Option<Spanned<()>> {
+pub(crate) fn location<T>(key: &Option<Spanned<T>>) -> Option<Spanned<()>> {
     key.as_ref().map(|key| Spanned::new((), key.referenced))
 }

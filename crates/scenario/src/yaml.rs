@@ -297,7 +297,7 @@ fn syntax(message: &str, confidential: bool) -> (String, String) {
 /// Translates type names of serde and the parser into plain words.
 fn plain(name: &str) -> String {
     let lower = name.to_ascii_lowercase();
-    for (part, words) in [
+    for (part, description) in [
         ("string scalar", "a word or a quantity"),
         ("string", "text"),
         ("sequence", "a list"),
@@ -313,7 +313,7 @@ fn plain(name: &str) -> String {
         ("null", "nothing"),
     ] {
         if lower.starts_with(part) {
-            return words.to_string();
+            return description.to_string();
         }
     }
     match lower.as_str() {

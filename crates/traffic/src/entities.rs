@@ -2,7 +2,7 @@
 //! a log shows for the first time may be years old.
 
 use std::collections::BTreeMap;
-use vaultquake_auditlog::{Operation, Outcome, Request, Traffic};
+use vaultquake_auditlog::{LoggedOutcome, Operation, Request, Traffic};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct EntityGrowth {
@@ -47,7 +47,7 @@ fn minute_of(by_minute: &BTreeMap<i64, u64>, number: u64) -> Option<i64> {
 
 fn deleted(request: &Request) -> u64 {
     let each = match request.path.strip_prefix("identity/entity/") {
-        _ if request.outcome != Outcome::Succeeded => 0,
+        _ if request.outcome != LoggedOutcome::Succeeded => 0,
         Some("batch-delete") => {
             request.data["entity_ids"].as_array().map_or(1, Vec::len).max(request.longest_array)
         }

@@ -6,7 +6,7 @@ use super::log_account;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
-use vaultquake_auditlog::{Operation, Outcome, Request, Traffic};
+use vaultquake_auditlog::{LoggedOutcome, Operation, Request, Traffic};
 use vaultquake_model::error::Result;
 
 const STEADY_S: f64 = 60.0;
@@ -101,7 +101,9 @@ pub(super) fn scenario(traffic: &Traffic, speed: f64) -> Result<String> {
     let mut failed = 0;
     for request in &traffic.requests {
         match workload(request) {
-            _ if matches!(request.outcome, Outcome::Denied | Outcome::Failed) => failed += request.times,
+            _ if matches!(request.outcome, LoggedOutcome::Denied | LoggedOutcome::Failed) => {
+                failed += request.times
+            }
             Some(workload) => *lines.entry(workload).or_default() += request.times,
             None => *others.entry(kind(request)).or_default() += request.times,
         }
@@ -206,7 +208,7 @@ mod tests {
             data: Default::default(),
             longest_array: 0,
             wrap_ttl: 0,
-            outcome: Outcome::Succeeded,
+            outcome: LoggedOutcome::Succeeded,
             times: 200,
         };
         let first = Some("2026-01-02T03:00:00Z".into());

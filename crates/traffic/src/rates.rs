@@ -3,7 +3,7 @@
 use super::entities::{self, EntityGrowth};
 use super::log_account;
 use super::mix_scenario::workload;
-use vaultquake_auditlog::{Operation, Outcome, Request, Traffic};
+use vaultquake_auditlog::{LoggedOutcome, Operation, Request, Traffic};
 use vaultquake_model::error::Result;
 
 /// Requests a second, in the time in which the log was in use.
@@ -23,7 +23,8 @@ pub struct Rates {
 pub fn rates(traffic: &Traffic) -> Result<Rates> {
     let rate_of_one = log_account::rate_of_one(traffic)?;
     let mut rates = Rates { unread: log_account::unread(traffic), ..Rates::default() };
-    let succeeded = |request: &&Request| !matches!(request.outcome, Outcome::Denied | Outcome::Failed);
+    let succeeded =
+        |request: &&Request| !matches!(request.outcome, LoggedOutcome::Denied | LoggedOutcome::Failed);
     for request in traffic.requests.iter().filter(succeeded) {
         let rate = match (workload(request), request.operation) {
             (Some(workload), _) if workload.ends_with(".login") => &mut rates.logins,

@@ -31,7 +31,7 @@ pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) 
     let scrape = rules
         .scrape
         .as_ref()
-        .map(|jobs| ConfigFile { path: jobs.place.file.clone(), text: jobs.for_drills.clone() });
+        .map(|jobs| ConfigFile { path: jobs.location.file.clone(), text: jobs.for_drills.clone() });
     let files = rules.sources.iter().map(|source| source.file.display().to_string()).collect();
     let target_labels = rules.labels.clone();
     let any_may_fire = !watch.fires.is_empty();

@@ -4,7 +4,7 @@ use vaultquake_model::{Criterion, FaultKind, InvariantId, Scenario, Step, Target
 
 pub(super) fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool) -> Option<String> {
     let of_step = |step: Step| {
-        let why = match (step.fault, &step.target) {
+        let reason = match (step.fault, &step.target) {
             (_, Target::Kms) => "the KMS of a copy is that of your cluster, which is never disturbed",
             (FaultKind::FillAudit | FaultKind::RotateAudit, _) | (_, Target::Collector) => {
                 "the copy has the audit devices of its cluster, whose entries are discarded"
@@ -17,23 +17,23 @@ pub(super) fn refusal(scenario: &Scenario, has_auto_unseal: bool, is_root: bool)
             (FaultKind::Seal | FaultKind::Rekey, _) if has_auto_unseal => "the copy has no unseal keys",
             _ => return None,
         };
-        Some(format!("`{}: {}` does not work, because {why}", step.fault, step.target))
+        Some(format!("`{}: {}` does not work, because {reason}", step.fault, step.target))
     };
     let of_expected = |id: &String| {
-        let why = match Criterion::find(id)?.not_on_a_copy {
+        let reason = match Criterion::find(id)?.not_on_a_copy {
             None if has_auto_unseal && id == InvariantId::SnapshotEqual.name() => {
                 return Some(format!(
                     "`{id}` cannot be judged, because the copy has no unseal keys; `vaultquake rehearse \
                      --restore` tests that your snapshot can be restored"
                 ));
             }
-            why => why?,
+            reason => reason?,
         };
-        Some(format!("`{id}` cannot be judged, because {why}; remove it from `expect`"))
+        Some(format!("`{id}` cannot be judged, because {reason}; remove it from `expect`"))
     };
     let of_database = || {
-        let why = "it needs a PostgreSQL, which only root can start in the sandbox";
-        if scenario.uses_a_database() && !is_root { Some(why.to_owned()) } else { None }
+        let reason = "it needs a PostgreSQL, which only root can start in the sandbox";
+        if scenario.uses_a_database() && !is_root { Some(reason.to_owned()) } else { None }
     };
     if scenario.deployment.fill.is_some() {
         return Some("the snapshot decides what the store holds; remove `fill`".to_owned());
@@ -52,19 +52,19 @@ mod tests {
 
     #[test]
     fn what_a_copy_cannot_show_is_refused_with_the_reason() {
-        let why = |name: &str, has_auto_unseal, is_root| {
+        let reason = |name: &str, has_auto_unseal, is_root| {
             let scenario = load_scenario(&find_named(&[name.into()]).unwrap()[0]).unwrap();
             refusal(&scenario, has_auto_unseal, is_root).unwrap_or_default()
         };
         for name in ["leader-kill", "leader-sealed", "upgrade/rolling", "lease-partition"] {
-            assert_eq!(why(name, false, true), "", "{name}");
+            assert_eq!(reason(name, false, true), "", "{name}");
         }
-        assert!(why("kms-away-one-node", true, true).contains("never disturbed"));
-        assert!(why("audit-rotated", false, true).starts_with("`rotate-audit: "));
-        assert!(why("audited-leader-kill", false, true).ends_with("remove it from `expect`"));
-        assert!(why("leader-sealed", true, true).contains("no unseal keys"));
-        assert!(why("recovery/total-loss", true, true).contains("rehearse --restore"));
-        assert!(why("few-leases", false, true).ends_with("remove `fill`"));
-        assert!(why("lease-partition", false, false).contains("only root"));
+        assert!(reason("kms-away-one-node", true, true).contains("never disturbed"));
+        assert!(reason("audit-rotated", false, true).starts_with("`rotate-audit: "));
+        assert!(reason("audited-leader-kill", false, true).ends_with("remove it from `expect`"));
+        assert!(reason("leader-sealed", true, true).contains("no unseal keys"));
+        assert!(reason("recovery/total-loss", true, true).contains("rehearse --restore"));
+        assert!(reason("few-leases", false, true).ends_with("remove `fill`"));
+        assert!(reason("lease-partition", false, false).contains("only root"));
     }
 }

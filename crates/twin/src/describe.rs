@@ -2,10 +2,10 @@
 //! `vaultquake.yaml`, the snapshot, the other files, and last a blueprint. Only the seal is always that of
 //! the snapshot, because no other opens its data.
 
-use super::entrance::Entrance;
 use super::equipment::Equipment;
 use super::fit::Twin;
 use super::hosts::{GivenFile, Owner, hosts, process_differences};
+use super::ingress::Ingress;
 use super::origins::{Claim, Origins};
 use super::sources::Sources;
 use super::timing::{election_s, switch_s};
@@ -17,7 +17,7 @@ use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::DEFAULT_SERVER;
 use vaultquake_intake::running::Record;
 use vaultquake_intake::{
-    self as intake, Code, Configuration, Deployment, Fact, FactName, Facts, Place, SHAMIR,
+    self as intake, Code, Configuration, Deployment, Fact, FactName, Facts, SHAMIR, SourceLocation,
 };
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{
@@ -161,14 +161,14 @@ impl<'d> Description<'d> {
     /// count.
     fn claims<T: Clone>(&self, fact: &Fact<T>, of_snapshot: Option<T>) -> [Option<Claim<T>>; 2] {
         let of_snapshot = of_snapshot.map(|value| Claim::new(value, SNAPSHOT));
-        let short = |place: &Place| format!("{}:{}", file_name(&place.file), place.line);
+        let short = |location: &SourceLocation| format!("{}:{}", file_name(&location.file), location.line);
         match fact {
             // The paths of the API have no lines.
-            Fact::Read(value, place) if place.line == 0 => {
+            Fact::Read(value, location) if location.line == 0 => {
                 [Some(Claim::new(value.clone(), RECORD)), of_snapshot]
             }
-            Fact::Stated(value, place) => [Some(Claim::new(value.clone(), short(place))), of_snapshot],
-            Fact::Read(value, place) => [of_snapshot, Some(Claim::new(value.clone(), short(place)))],
+            Fact::Stated(value, location) => [Some(Claim::new(value.clone(), short(location))), of_snapshot],
+            Fact::Read(value, location) => [of_snapshot, Some(Claim::new(value.clone(), short(location)))],
             Fact::Guessed(..) | Fact::Unknown => [of_snapshot, None],
         }
     }
@@ -185,8 +185,8 @@ impl<'d> Description<'d> {
         let release = product.map(|product| {
             number.and_then(|number| Release::new(product, number)).unwrap_or(Release::newest(product))
         });
-        let own = release.map_or(DEFAULT_SERVER.to_owned(), |release| release.spec());
-        self.spec.server = Some(self.sources.flags.server.clone().unwrap_or(own));
+        let of_cluster = release.map_or(DEFAULT_SERVER.to_owned(), |release| release.spec());
+        self.spec.server = Some(self.sources.flags.server.clone().unwrap_or(of_cluster));
         let members = self.sources.record.iter().flat_map(Record::voters);
         for member in members.filter(|member| member.is_alive != Some(false)) {
             if let Some(other) = member.version.as_ref().filter(|other| Some(*other) != number) {
@@ -254,24 +254,24 @@ impl<'d> Description<'d> {
 
     /// Returns why no load can take it.
     fn route(&mut self, deployment: &Deployment, equipment: &Equipment) -> Option<String> {
-        match Entrance::of(deployment, equipment) {
-            Entrance::Direct if self.facts.route.is_known() => {
+        match Ingress::of(deployment, equipment) {
+            Ingress::Direct if self.facts.route.is_known() => {
                 self.origins.yours("clients without a balancer")
             }
-            Entrance::Direct | Entrance::AssumedService => {
+            Ingress::Direct | Ingress::AssumedService => {
                 self.origins.stand_in("clients that find a new leader at once (`route`)")
             }
-            Entrance::Own { name, file, kind } => {
+            Ingress::UserSupplied { name, file, kind } => {
                 self.origins.route = Some(format!("{name} with {}", file_name(&file.source.file)));
                 self.differences.extend(file.differences());
                 self.spec.balancer = Some(kind);
             }
-            Entrance::StandIn { name, rule, text } => {
+            Ingress::StandIn { name, rule, text } => {
                 self.origins.route = Some(format!("an HAProxy that {rule}, for {name}"));
                 let config = ConfigFile { path: "stand-in.cfg".into(), text };
                 self.spec.balancer = Some(BalancerKind::HaproxyConfig { config, section: None });
             }
-            Entrance::Untested(reason) => return Some(reason),
+            Ingress::Untested(reason) => return Some(reason),
         }
         None
     }
@@ -379,17 +379,17 @@ impl<'d> Description<'d> {
             let has_auto_unseal = seen.seal.as_ref().is_some_and(|seal| seal.kind != SHAMIR);
             self.spec.data = ClusterData::Snapshot { has_auto_unseal, traffic };
         } else if leases.max(entities) >= FILLED_MIN {
-            let own = Fill { leases, entities, mounts, ..Fill::EMPTY };
+            let recorded = Fill { leases, entities, mounts, ..Fill::EMPTY };
             let fill = Fill {
                 leases: leases.min(FILLED_MAX.leases),
                 entities: entities.min(FILLED_MAX.entities),
                 mounts: mounts.min(FILLED_MAX.mounts),
-                ..own
+                ..recorded
             };
-            let limit = if fill == own {
+            let limit = if fill == recorded {
                 "as many as you have".into()
             } else {
-                format!("the most without a snapshot, for your {}", own.words())
+                format!("the most without a snapshot, for your {}", recorded.words())
             };
             self.origins.stand_in(format!("{} that are made up, {limit}", fill.words()));
             self.spec.data = ClusterData::Filled(fill);

@@ -17,8 +17,8 @@ pub struct Equipment {
 
 impl Equipment {
     pub fn of_this_machine() -> Self {
-        let places = SearchPath::of_this_machine();
-        let has = |program| places.find(program).is_some();
+        let search_path = SearchPath::of_this_machine();
+        let has = |program| search_path.find(program).is_some();
         Self {
             has_haproxy: has("haproxy"),
             has_nginx: has("nginx"),

@@ -5,7 +5,7 @@ use vaultquake_collect::read_bundle;
 use vaultquake_driver::shell::shell_quote;
 use vaultquake_input::read_text;
 use vaultquake_intake::running::{RECORD_FILE, Record};
-use vaultquake_intake::{Deployment, IntakeError, Placed, Survey, UnreadFile, names_files, survey};
+use vaultquake_intake::{Deployment, IntakeError, Located, Survey, UnreadFile, names_files, survey};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
@@ -22,9 +22,9 @@ pub fn named_files(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<PathBuf>
 }
 
 /// The error does not quote the path, which may be a secret in the wrong place.
-pub(super) fn existing(Placed { value, place }: &Placed<PathBuf>) -> Result<PathBuf> {
+pub(super) fn existing(Located { value, location }: &Located<PathBuf>) -> Result<PathBuf> {
     if !value.exists() {
-        bail!("{place}: there is no such file or folder; a path starts from the folder of this file");
+        bail!("{location}: there is no such file or folder; a path starts from the folder of this file");
     }
     Ok(value.clone())
 }
@@ -110,18 +110,20 @@ pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(
             |file: &PathBuf| paths.iter().any(|path| path.strip_prefix(".").unwrap_or(path) == file);
         let (named, ignored): (Vec<_>, Vec<_>) = survey.ignored.into_iter().partition(is_named);
         deployment.not_understood.retain(|file| !is_named(&file.path));
-        let why = "it is of no kind that can be assessed; render it if it is a template, or leave it out";
-        deployment.unread.extend(named.into_iter().map(|path| UnreadFile { path, why: why.to_owned() }));
-        for UnreadFile { path, why } in &mut deployment.unread {
-            if let Some(rest) = why.strip_prefix(&format!("{}:", path.display())) {
-                *why =
+        let reason = "it is of no kind that can be assessed; render it if it is a template, or leave it out";
+        deployment
+            .unread
+            .extend(named.into_iter().map(|path| UnreadFile { path, reason: reason.to_owned() }));
+        for UnreadFile { path, reason } in &mut deployment.unread {
+            if let Some(rest) = reason.strip_prefix(&format!("{}:", path.display())) {
+                *reason =
                     if rest.starts_with(' ') { rest.trim_start().to_owned() } else { format!("line {rest}") };
             }
         }
         return Ok((deployment, ignored));
     }
     let line = |it: &Deployment| {
-        format!("\n  --env {}    {} at {}", shell_quote(&it.name), it.deployed_by, it.place)
+        format!("\n  --env {}    {} at {}", shell_quote(&it.name), it.deployed_by, it.location)
     };
     let mut names: String = all.iter().take(NAMES_SHOWN_MAX).map(line).collect();
     if all.len() > NAMES_SHOWN_MAX {

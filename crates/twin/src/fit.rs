@@ -2,7 +2,7 @@
 
 use super::alerts::use_rules_of_team;
 use super::copy_limits::refusal;
-use super::entrance::rewriting_error;
+use super::ingress::rewriting_error;
 use super::origins::Origins;
 use std::path::Path;
 use vaultquake_driver::cluster_description::ClusterDescription;
@@ -34,9 +34,9 @@ impl ClusterDescription for Twin {
     }
 
     fn load(&self, path: &Path, rules: Option<&RuleSet>) -> Result<Option<Scenario>> {
-        if let Some(why) = &self.untested_route {
+        if let Some(reason) = &self.untested_route {
             bail!(
-                "its load cannot take your route. {why} With `route: direct` in vaultquake.yaml it goes to the nodes"
+                "its load cannot take your route. {reason} With `route: direct` in vaultquake.yaml it goes to the nodes"
             );
         }
         if !self.is_whole() && self.spec.config.is_none() {
@@ -45,8 +45,8 @@ impl ClusterDescription for Twin {
         let mut scenario = load_scenario_given(path, Some(&self.spec), rules).map_err(|errors| {
             let mut problems: Vec<_> = errors.diagnostics.into_iter().map(|error| error.message).collect();
             problems.dedup();
-            let own = if self.is_whole() { "cluster" } else { "configuration" };
-            format!("it does not work with your {own}: {}", problems.join("; "))
+            let subject = if self.is_whole() { "cluster" } else { "configuration" };
+            format!("it does not work with your {subject}: {}", problems.join("; "))
         })?;
         let has_named_rules = rules.is_some() || self.spec.blueprint.is_some() && self.alert_rules.is_none();
         if self.is_whole() && !has_named_rules && shipped_name(path).is_some() {
@@ -63,7 +63,8 @@ impl ClusterDescription for Twin {
                 }
                 SuiteBackend::Docker => Some("the sandbox runs its nodes as processes".to_owned()),
             };
-            let fitted = fit_config_to_copy(scenario).and(refused.map_or(Ok(()), |why| Err(why.into())));
+            let fitted =
+                fit_config_to_copy(scenario).and(refused.map_or(Ok(()), |reason| Err(reason.into())));
             fitted.context("it cannot run on the copy of a snapshot")?;
             scenario.deployment.from_snapshot = true;
             scenario.deployment.traffic.clone_from(traffic);
@@ -90,17 +91,21 @@ impl Twin {
         let mut scenario = scenario.clone();
         let server = self.named_server();
         self.place(&mut scenario, backend == SuiteBackend::Process, &server);
-        if let Some(why) = refusal_on(backend, &scenario, &server) {
-            bail!("{why}");
+        if let Some(reason) = refusal_on(backend, &scenario, &server) {
+            bail!("{reason}");
         }
         if let Placement::Rewritten(reason) = &scenario.deployment.hosts.placement
-            && let Some(error) =
-                scenario.deployment.client_path.balancers.iter().find_map(|own| rewriting_error(&own.kind))
+            && let Some(error) = scenario
+                .deployment
+                .client_path
+                .balancers
+                .iter()
+                .find_map(|balancer| rewriting_error(&balancer.kind))
         {
             bail!(
                 "your balancer's file must be rewritten, because {reason}, and line {} cannot be: {}",
                 error.line,
-                error.why
+                error.reason
             );
         }
         Ok(())

@@ -38,7 +38,7 @@ impl GivenFile {
     /// where it begins.
     pub(super) fn config_file(&self) -> ConfigFile {
         let is_whole =
-            (1..=self.source.text.lines().count()).all(|line| self.source.place(line).line == line);
+            (1..=self.source.text.lines().count()).all(|line| self.source.location(line).line == line);
         let mut path = self.source.file.clone();
         if !is_whole {
             path.as_mut_os_string().push(format!(" (text of line {})", self.source.first_line));
@@ -50,7 +50,7 @@ impl GivenFile {
     pub(super) fn differences(&self) -> impl Iterator<Item = FileDifference> {
         self.edited.differences(&self.edited.text).into_iter().map(|difference| {
             let lines: BTreeSet<_> =
-                difference.lines.iter().map(|line| self.source.place(*line).line).collect();
+                difference.lines.iter().map(|line| self.source.location(*line).line).collect();
             FileDifference {
                 lines: lines.into_iter().collect::<Vec<_>>(),
                 ..difference.in_file(&self.source.file)

@@ -13,11 +13,11 @@
 pub mod alerts;
 mod copy_limits;
 mod describe;
-mod entrance;
 mod equipment;
 pub mod files;
 mod fit;
 pub mod hosts;
+mod ingress;
 mod origins;
 mod placeholders;
 mod sources;
@@ -27,9 +27,9 @@ mod tests;
 pub mod timing;
 mod up;
 
-pub use entrance::Entrance;
 pub use equipment::Equipment;
 pub use fit::Twin;
+pub use ingress::Ingress;
 pub use origins::runs;
 pub use sources::{Sources, TwinFlags};
 pub use stand_in::following_the_leader;

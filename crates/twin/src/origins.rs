@@ -71,70 +71,72 @@ impl Origins {
 
     /// The scenario must have its placement.
     pub fn of_run(&self, scenario: &Scenario, server: &Server) -> Provenance {
-        let mut own = Self::default();
-        self.add_server(server, &mut own);
+        let mut of_run = Self::default();
+        self.add_server(server, &mut of_run);
         if self.has_image {
-            own.stand_in("the server's program for your image and its entrypoint");
+            of_run.stand_in("the server's program for your image and its entrypoint");
         }
-        self.add_voters(scenario, &mut own);
-        self.add_files(scenario, &mut own);
-        self.add_route(scenario, &mut own);
-        own.settled.yours.extend(self.settled.yours.clone());
-        own.settled.stand_ins.extend(self.settled.stand_ins.clone());
-        add_unsealing(scenario, &mut own);
+        self.add_voters(scenario, &mut of_run);
+        self.add_files(scenario, &mut of_run);
+        self.add_route(scenario, &mut of_run);
+        of_run.settled.yours.extend(self.settled.yours.clone());
+        of_run.settled.stand_ins.extend(self.settled.stand_ins.clone());
+        add_unsealing(scenario, &mut of_run);
         if self.has_guessed_audit && !scenario.blueprint.audit.is_empty() {
-            own.stand_in(counted(scenario.blueprint.audit.len() as u64, "audit device") + " (`audit`)");
+            of_run.stand_in(counted(scenario.blueprint.audit.len() as u64, "audit device") + " (`audit`)");
         }
         if self.is_of_drills {
-            add_clients(scenario, &mut own)
+            add_clients(scenario, &mut of_run)
         } else {
             if scenario.alerts.is_some() && !scenario.deployment.rules.files.is_empty() {
-                own.yours(counted(scenario.blueprint.alerts.len() as u64, "alert rule"));
+                of_run.yours(counted(scenario.blueprint.alerts.len() as u64, "alert rule"));
             }
-            add_limits(scenario, &mut own)
+            add_limits(scenario, &mut of_run)
         }
         Provenance {
             name: self.settled.name.clone(),
             overruled: self.settled.overruled.clone(),
-            ..own.settled
+            ..of_run.settled
         }
     }
 
-    fn add_server(&self, server: &Server, own: &mut Self) {
+    fn add_server(&self, server: &Server, of_run: &mut Self) {
         let title = Product::from_name(&server.product).map_or(&*server.product, |product| product.title());
         let ran = format!("{title} {}", server.version);
         match (self.product.filter(|product| product.name() != server.product), &self.version) {
-            (Some(product), _) => own.stand_in(format!("{ran} for your {}", product.title())),
+            (Some(product), _) => of_run.stand_in(format!("{ran} for your {}", product.title())),
             (None, Some(version)) if runs(&version.value, server) => {
-                own.yours(format!("{ran} ({})", version.source))
+                of_run.yours(format!("{ran} ({})", version.source))
             }
             (None, Some(version)) => {
-                own.stand_in(format!("{ran} for your {} ({})", version.value, version.source))
+                of_run.stand_in(format!("{ran} for your {} ({})", version.value, version.source))
             }
-            (None, None) => own.stand_in(format!("{ran}, as your version is not known")),
+            (None, None) => of_run.stand_in(format!("{ran}, as your version is not known")),
         }
     }
 
-    fn add_files(&self, scenario: &Scenario, own: &mut Self) {
+    fn add_files(&self, scenario: &Scenario, of_run: &mut Self) {
         let files = if scenario.deployment.config.is_some() { self.files.as_ref() } else { None };
         match (files, &scenario.deployment.hosts.placement) {
-            (None, _) => own.stand_in("the servers' configuration"),
-            (Some(files), Placement::OnHosts) => own.yours(format!("{files}, on hosts with their own names")),
-            (Some(files), Placement::Unset) => own.yours(format!("the first node's options in {files}")),
-            (Some(files), Placement::Rewritten(why)) => {
-                own.stand_in(format!("a rewritten configuration for {files}, because {why}"))
+            (None, _) => of_run.stand_in("the servers' configuration"),
+            (Some(files), Placement::OnHosts) => {
+                of_run.yours(format!("{files}, on hosts with their own names"))
+            }
+            (Some(files), Placement::Unset) => of_run.yours(format!("the first node's options in {files}")),
+            (Some(files), Placement::Rewritten(reason)) => {
+                of_run.stand_in(format!("a rewritten configuration for {files}, because {reason}"))
             }
         }
         let config = scenario.deployment.config.as_ref();
         if let Some(storage) = config.and_then(|config| config.untested_storage.as_ref()) {
-            own.stand_in(format!("{} for {storage}", scenario.storage()));
+            of_run.stand_in(format!("{} for {storage}", scenario.storage()));
         }
         if let Some(seal) = config.and_then(|config| config.seal.as_ref()) {
-            own.stand_in(format!("a local key for your {seal} seal"));
+            of_run.stand_in(format!("a local key for your {seal} seal"));
         }
     }
 
-    fn add_route(&self, scenario: &Scenario, own: &mut Self) {
+    fn add_route(&self, scenario: &Scenario, of_run: &mut Self) {
         let Some(route) = &self.route else { return };
         let balancers = &scenario.deployment.client_path.balancers;
         let has_load =
@@ -142,49 +144,51 @@ impl Origins {
         let is_of_twin =
             self.is_of_drills || scenario.deployment.twin.as_ref().is_some_and(|twin| twin.has_balancer);
         match balancers.first().filter(|_| has_load && is_of_twin) {
-            None => own.stand_in(format!("the scenario's own routes, not {route}")),
-            Some(balancer) if users_file(&balancer.kind).is_none() => own.stand_in(route),
-            Some(_) if scenario.deployment.hosts.are_used() => own.yours(route),
-            Some(_) => own.stand_in(format!("a rewritten {route}")),
+            None => of_run.stand_in(format!("the scenario's own routes, not {route}")),
+            Some(balancer) if users_file(&balancer.kind).is_none() => of_run.stand_in(route),
+            Some(_) if scenario.deployment.hosts.are_used() => of_run.yours(route),
+            Some(_) => of_run.stand_in(format!("a rewritten {route}")),
         }
     }
 
-    fn add_voters(&self, scenario: &Scenario, own: &mut Self) {
+    fn add_voters(&self, scenario: &Scenario, of_run: &mut Self) {
         let nodes = counted(scenario.blueprint.nodes.into(), "node");
         match (&self.voters, self.is_of_drills || scenario.deployment.twin.is_some()) {
-            (Some(source), _) => own.yours(format!("{nodes} ({source})")),
-            (None, true) => own.stand_in(format!("{nodes}, which is a guess (`nodes`)")),
-            (None, false) => own.stand_in("the number of nodes, and the routes to them"),
+            (Some(source), _) => of_run.yours(format!("{nodes} ({source})")),
+            (None, true) => of_run.stand_in(format!("{nodes}, which is a guess (`nodes`)")),
+            (None, false) => of_run.stand_in("the number of nodes, and the routes to them"),
         }
         let count = self.dead_voters.len() as u64;
         let ids = self.dead_voters.join(", ");
         if count > 0 && scenario.changes_members() {
-            own.yours(format!("{} ({ids}), killed before the first step", counted(count, "dead voter")));
+            of_run.yours(format!("{} ({ids}), killed before the first step", counted(count, "dead voter")));
         } else if count > 0 {
-            own.stand_in(format!("{} for the dead {ids}", counted(count, "living node")));
+            of_run.stand_in(format!("{} for the dead {ids}", counted(count, "living node")));
         }
     }
 }
 
-fn add_unsealing(scenario: &Scenario, own: &mut Origins) {
+fn add_unsealing(scenario: &Scenario, of_run: &mut Origins) {
     let Some(twin) = scenario.deployment.twin.as_ref() else { return };
     let time = scenario.unseal_takes();
     match twin.unseal_takes.map(|stated| scenario.deployment.unseal_takes.unwrap_or(stated)) {
-        Some(_) if time.0.is_zero() => own.stand_in("key shares that are entered at once (`unseal_takes`)"),
-        Some(stated) if stated != time => {
-            own.stand_in(format!("{time} until a node is unsealed (`unseal_takes`)"))
+        Some(_) if time.0.is_zero() => {
+            of_run.stand_in("key shares that are entered at once (`unseal_takes`)")
         }
-        Some(_) => own.yours(format!("{time} until a node is unsealed")),
+        Some(stated) if stated != time => {
+            of_run.stand_in(format!("{time} until a node is unsealed (`unseal_takes`)"))
+        }
+        Some(_) => of_run.yours(format!("{time} until a node is unsealed")),
         None => {}
     }
 }
 
-fn add_clients(scenario: &Scenario, own: &mut Origins) {
+fn add_clients(scenario: &Scenario, of_run: &mut Origins) {
     let clients = scenario.deployment.client_path.clients.iter().filter(|client| client.config.is_some());
-    clients.for_each(|client| own.yours(format!("the client {}", client.id)));
+    clients.for_each(|client| of_run.yours(format!("the client {}", client.id)));
 }
 
-fn add_limits(scenario: &Scenario, own: &mut Origins) {
+fn add_limits(scenario: &Scenario, of_run: &mut Origins) {
     let deciding = scenario.blueprint.objectives.iter().filter(|objective| scenario.expects(&objective.id));
     let (default, promised): (Vec<_>, Vec<_>) =
         deciding.partition(|objective| scenario.source_of_limit(objective) == Objective::DEFAULT_SOURCE);
@@ -192,10 +196,10 @@ fn add_limits(scenario: &Scenario, own: &mut Origins) {
         objectives.iter().map(|objective| &*objective.id).collect::<Vec<_>>().join(", ")
     };
     if !promised.is_empty() {
-        own.yours(format!("the limit of {}", ids(&promised)));
+        of_run.yours(format!("the limit of {}", ids(&promised)));
     }
     if !default.is_empty() {
-        own.stand_in(format!("the limit of {}", ids(&default)));
+        of_run.stand_in(format!("the limit of {}", ids(&default)));
     }
 }
 

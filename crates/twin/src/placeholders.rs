@@ -31,7 +31,8 @@ impl StandIns {
     /// The stand-ins of each host.
     pub fn of_all(hosts: &[ServerHost], nodes: u8) -> Vec<Self> {
         let known = |text: &String| {
-            Some(Address::parse(&marked(text))?.host).filter(|own| !own.contains(GAP) && !own.contains('{'))
+            Some(Address::parse(&marked(text))?.host)
+                .filter(|host| !host.contains(GAP) && !host.contains('{'))
         };
         let is_address = |name: &String| name.parse::<IpAddr>().is_ok();
         let peers = hosts.iter().flat_map(|host| values(host, "storage", "leader_api_addr"));
@@ -39,11 +40,11 @@ impl StandIns {
         peers.sort();
         peers.dedup();
         let name = |node: usize| {
-            let own = hosts.get(node).and_then(|host| {
+            let host_name = hosts.get(node).and_then(|host| {
                 let advertised = || values(host, "cluster_addr", "cluster_addr").iter().find_map(known);
                 host.names.last().cloned().or_else(advertised)
             });
-            own.or(peers.get(node).cloned()).unwrap_or_else(|| format!("10.231.88.{}", node + 1))
+            host_name.or(peers.get(node).cloned()).unwrap_or_else(|| format!("10.231.88.{}", node + 1))
         };
         let names: Vec<_> = (0..hosts.len().max(nodes.into())).map(name).collect();
         hosts
@@ -110,15 +111,15 @@ impl StandIns {
 
     fn choose(&mut self, stanza: &str, key: &str, text: &str) -> (Edit, Option<String>) {
         let ends_with = |endings: &str| endings.split(' ').any(|ending| key.ends_with(ending));
-        let own = self.hosts[self.index].clone();
+        let this_host = self.hosts[self.index].clone();
         let scheme = self.scheme;
         let port = self.port;
         let cluster_port = port.saturating_add(1);
         let value = match (stanza, key) {
             _ if ends_with(COSMETIC) => return (Edit::Dropped, None),
             _ if ends_with("node_id") => format!("node-{}", self.index + 1),
-            (_, "api_addr" | "redirect_addr") => self.address(text, scheme, &own, port),
-            (_, "cluster_addr") => self.address(text, "https", &own, cluster_port),
+            (_, "api_addr" | "redirect_addr") => self.address(text, scheme, &this_host, port),
+            (_, "cluster_addr") => self.address(text, "https", &this_host, cluster_port),
             ("listener", "address") => self.address(text, "", "0.0.0.0", port),
             ("listener", "cluster_address") => self.address(text, "", "0.0.0.0", cluster_port),
             (_, "leader_api_addr") => {
@@ -156,7 +157,7 @@ impl StandIns {
         let port = port.to_string();
         let parts = [(own_scheme, scheme), (own_host, host), (own_port, &*port)];
         let [scheme, host, port] =
-            parts.map(|(own, stand_in)| if own.contains(GAP) { stand_in } else { own });
+            parts.map(|(part, stand_in)| if part.contains(GAP) { stand_in } else { part });
         // Without a port, the address was that of a balancer.
         let port = if port.is_empty() { parts[2].1 } else { port };
         format!("{scheme}://{host}:{port}").trim_start_matches("://").to_owned()

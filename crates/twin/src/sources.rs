@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::{CopyOptions, LikeOptions};
 use vaultquake_intake::running::Record;
-use vaultquake_intake::{Configuration, Deployment, Placed, survey_with};
+use vaultquake_intake::{Configuration, Deployment, Located, survey_with};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Blueprint, PlannedNode, Scenario, ServerConfig, UpgradeMethod, bail};
 use vaultquake_run::site::planned_nodes;
@@ -82,10 +82,11 @@ impl Sources {
     pub fn without_data(mut self) -> Self {
         self.record.iter_mut().for_each(|record| record.size = Default::default());
         let named = self.deployment.iter().flat_map(|deployment| &deployment.twin.snapshot);
-        self.overruled
-            .extend(named.map(|file| {
-                format!("the snapshot of {} is opened only in the sandbox of a run", file.place)
-            }));
+        self.overruled.extend(
+            named.map(|file| {
+                format!("the snapshot of {} is opened only in the sandbox of a run", file.location)
+            }),
+        );
         self
     }
 
@@ -110,8 +111,9 @@ impl Sources {
         if audit_logs.is_empty() {
             *audit_logs = named.audit_logs.iter().map(existing).collect::<Result<_>>()?;
         } else {
-            overruled
-                .extend(named.audit_logs.first().map(|log| format!("--audit-log counts, not {}", log.place)));
+            overruled.extend(
+                named.audit_logs.first().map(|log| format!("--audit-log counts, not {}", log.location)),
+            );
         }
         Ok(())
     }
@@ -167,13 +169,13 @@ impl Sources {
 fn complete(
     flag: &mut Option<PathBuf>,
     name: &str,
-    named: Option<&Placed<PathBuf>>,
+    named: Option<&Located<PathBuf>>,
     overruled: &mut Vec<String>,
 ) -> Result<()> {
     match (&flag, named) {
         (None, Some(named)) => *flag = Some(existing(named)?),
         (Some(typed), Some(named)) if typed.canonicalize().ok() != named.value.canonicalize().ok() => {
-            overruled.push(format!("{name} counts, not {}", named.place));
+            overruled.push(format!("{name} counts, not {}", named.location));
         }
         _ => {}
     }

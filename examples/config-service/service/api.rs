@@ -128,8 +128,8 @@ async fn create(
     body: Result<Json<Creation>, JsonRejection>,
 ) -> Result<(StatusCode, Json<Configuration>), Refusal> {
     let Json(Creation { key, value, environment, service_name, is_encrypted }) = body?;
-    let place = place(environment, service_name, key)?;
-    let created = service.create(&place, &value, is_encrypted).await;
+    let location = place(environment, service_name, key)?;
+    let created = service.create(&location, &value, is_encrypted).await;
     created.map(|it| (StatusCode::CREATED, Json(it))).map_err(|failure| Refusal::new(failure, "create"))
 }
 
@@ -139,8 +139,8 @@ async fn read(
     owner: Result<Query<Owner>, QueryRejection>,
 ) -> Result<Json<Configuration>, Refusal> {
     let Query(Owner { environment, service_name }) = owner?;
-    let place = place(environment, service_name, key)?;
-    service.get(&place).await.map(Json).map_err(|failure| Refusal::new(failure, "read"))
+    let location = place(environment, service_name, key)?;
+    service.get(&location).await.map(Json).map_err(|failure| Refusal::new(failure, "read"))
 }
 
 async fn update(
@@ -151,8 +151,8 @@ async fn update(
 ) -> Result<Json<Configuration>, Refusal> {
     let Query(Owner { environment, service_name }) = owner?;
     let Json(Change { value, is_encrypted }) = body?;
-    let place = place(environment, service_name, key)?;
-    let updated = service.update(&place, &value, is_encrypted).await;
+    let location = place(environment, service_name, key)?;
+    let updated = service.update(&location, &value, is_encrypted).await;
     updated.map(Json).map_err(|failure| Refusal::new(failure, "update"))
 }
 
@@ -162,8 +162,8 @@ async fn delete(
     owner: Result<Query<Owner>, QueryRejection>,
 ) -> Result<StatusCode, Refusal> {
     let Query(Owner { environment, service_name }) = owner?;
-    let place = place(environment, service_name, key)?;
-    let deleted = service.delete(&place).await;
+    let location = place(environment, service_name, key)?;
+    let deleted = service.delete(&location).await;
     deleted.map(|()| StatusCode::NO_CONTENT).map_err(|failure| Refusal::new(failure, "delete"))
 }
 

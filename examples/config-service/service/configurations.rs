@@ -106,8 +106,8 @@ impl Configurations {
         })
     }
 
-    pub async fn get(&self, place: &Place) -> Result<Configuration, Failure> {
-        let path = place.path();
+    pub async fn get(&self, folder: &Place) -> Result<Configuration, Failure> {
+        let path = folder.path();
         // If the cache is unavailable, only the cluster is used.
         let seen = self.cache.look_up(&path).await.ok();
         let shared = seen.as_ref().and_then(|seen| seen.mark.clone());
@@ -120,7 +120,7 @@ impl Configurations {
         let read = self.kv.read(&path, None, mark.as_ref()).await;
         // As documented: nothing is found while the cluster is unavailable.
         let (version, secret) = read.unwrap_or_default().ok_or(Failure::NotFound)?;
-        let found = place.holds(version, secret);
+        let found = folder.holds(version, secret);
         if !found.is_encrypted || self.is(Broken::CachesEncrypted) {
             self.leave_a_copy(&path, seen.map(|seen| seen.number), &found).await;
         }
@@ -143,7 +143,7 @@ impl Configurations {
 
     pub async fn create(
         &self,
-        place: &Place,
+        location: &Place,
         value: &str,
         is_encrypted: bool,
     ) -> Result<Configuration, Failure> {
@@ -155,21 +155,21 @@ impl Configurations {
             updated_at: now,
             write_id: fresh_id(),
         };
-        let version = self.write(place, &secret, 0).await?.ok_or(Failure::Exists)?;
-        self.tell("created", place).await;
-        Ok(place.holds(version, secret))
+        let version = self.write(location, &secret, 0).await?.ok_or(Failure::Exists)?;
+        self.tell("created", location).await;
+        Ok(location.holds(version, secret))
     }
 
     /// If the request does not mention encryption, it stays as it was.
     pub async fn update(
         &self,
-        place: &Place,
+        folder: &Place,
         value: &str,
         is_encrypted: Option<bool>,
     ) -> Result<Configuration, Failure> {
         for _ in 0..TRIES_AGAINST_RIVALS {
             let mark = self.known_mark();
-            let read = self.kv.read(&place.path(), None, mark.as_ref()).await;
+            let read = self.kv.read(&folder.path(), None, mark.as_ref()).await;
             let (newest, before) = read.map_err(|Away| Failure::Away)?.ok_or(Failure::NotFound)?;
             let secret = Secret {
                 value: value.to_owned(),
@@ -178,16 +178,16 @@ impl Configurations {
                 updated_at: now(),
                 write_id: fresh_id(),
             };
-            if let Some(version) = self.write(place, &secret, newest).await? {
-                self.tell("updated", place).await;
-                return Ok(place.holds(version, secret));
+            if let Some(version) = self.write(folder, &secret, newest).await? {
+                self.tell("updated", folder).await;
+                return Ok(folder.holds(version, secret));
             }
         }
         Err(Failure::Contended)
     }
 
-    pub async fn delete(&self, place: &Place) -> Result<(), Failure> {
-        let path = place.path();
+    pub async fn delete(&self, folder: &Place) -> Result<(), Failure> {
+        let path = folder.path();
         let read = self.kv.read(&path, None, self.known_mark().as_ref()).await;
         read.map_err(|Away| Failure::Away)?.ok_or(Failure::NotFound)?;
         let announced = self.announce(&path).await?;
@@ -202,7 +202,7 @@ impl Configurations {
             self.wait_for_another_attempt(began, is_doubtful, &announced).await?;
         };
         self.settle(announced, mark).await;
-        self.tell("deleted", place).await;
+        self.tell("deleted", folder).await;
         Ok(())
     }
 
@@ -228,12 +228,12 @@ impl Configurations {
             let keys = self.kv.list(&format!("{environment}/{service_name}"), mark.as_ref()).await;
             for key in keys.map_err(away)?.into_iter().filter(|key| !key.ends_with('/')) {
                 let environment = environment.to_owned();
-                let place = Place { environment, service_name: service_name.clone(), key };
+                let folder = Place { environment, service_name: service_name.clone(), key };
                 // Configurations that were deleted meanwhile are not counted.
                 if let Some((version, secret)) =
-                    self.kv.read(&place.path(), None, mark.as_ref()).await.map_err(away)?
+                    self.kv.read(&folder.path(), None, mark.as_ref()).await.map_err(away)?
                 {
-                    all.push(place.holds(version, secret));
+                    all.push(folder.holds(version, secret));
                 }
             }
         }
@@ -246,10 +246,10 @@ impl Configurations {
     }
 
     /// The version that was written. `None` if `newest` is not the newest version.
-    async fn write(&self, place: &Place, secret: &Secret, newest: u64) -> Result<Option<u64>, Failure> {
-        let path = place.path();
+    async fn write(&self, folder: &Place, secret: &Secret, newest: u64) -> Result<Option<u64>, Failure> {
+        let path = folder.path();
         if self.is(Broken::HalfWritten) && !secret.is_encrypted {
-            let _ = self.cache.put_unguarded(&path, &place.holds(newest + 1, secret.clone())).await;
+            let _ = self.cache.put_unguarded(&path, &folder.holds(newest + 1, secret.clone())).await;
         } else if !self.kv.is_led().await {
             // Returned before the write is announced.
             return Err(Failure::Away);
@@ -331,8 +331,8 @@ impl Configurations {
         self.mark.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    async fn tell(&self, event: &'static str, place: &Place) {
-        let Place { environment, service_name, key } = place;
+    async fn tell(&self, event: &'static str, location: &Place) {
+        let Place { environment, service_name, key } = location;
         self.events.publish(&Event { event, environment, service_name, key }).await;
     }
 

@@ -55,8 +55,8 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
 /// All judged runs of a folder. `None` if there are none; the reason is printed.
 pub fn runs(path: &Path) -> Option<Vec<PastRun>> {
     let (runs, unread) = find_past_runs(path);
-    for why in unread {
-        errln!("vaultquake: skipped: {why}");
+    for reason in unread {
+        errln!("vaultquake: skipped: {reason}");
     }
     if runs.is_empty() {
         errln!("vaultquake: {} is not a judged run and contains none", path.display());
@@ -88,16 +88,16 @@ mod tests {
             for row in result.objectives.iter_mut().filter(|row| row.id == "failover.mttr") {
                 row.measured = Some(*mttr_s);
             }
-            let place = RunFolder::make(folder.path().join(format!("run-{number}"))).unwrap();
-            place.write_whole("run.json", &serde_json::to_vec(&info).unwrap()).unwrap();
-            place.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
+            let folder = RunFolder::make(folder.path().join(format!("run-{number}"))).unwrap();
+            folder.write_whole("run.json", &serde_json::to_vec(&info).unwrap()).unwrap();
+            folder.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
         }
         folder
     }
 
     fn compared(a: &tempfile::TempDir, b: &tempfile::TempDir, more: &[&str]) -> Exit {
-        let words = ["vaultquake", "compare", a.path().to_str().unwrap(), b.path().to_str().unwrap()];
-        let Command::Compare(args) = Cli::parse_from(words.iter().chain(more)).command else { panic!() };
+        let arguments = ["vaultquake", "compare", a.path().to_str().unwrap(), b.path().to_str().unwrap()];
+        let Command::Compare(args) = Cli::parse_from(arguments.iter().chain(more)).command else { panic!() };
         compare_runs(&args)
     }
 
@@ -118,10 +118,10 @@ mod tests {
         change: impl Fn(usize, &mut vaultquake_model::RunResult),
     ) {
         for number in runs {
-            let place = RunFolder::at(folder.path().join(format!("run-{number}")));
-            let mut result = serde_json::from_slice(&std::fs::read(place.result_json()).unwrap()).unwrap();
+            let folder = RunFolder::at(folder.path().join(format!("run-{number}")));
+            let mut result = serde_json::from_slice(&std::fs::read(folder.result_json()).unwrap()).unwrap();
             change(number, &mut result);
-            place.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
+            folder.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
         }
     }
 
@@ -205,13 +205,13 @@ mod tests {
         let after = folder_of(&[11.2, 11.3, 11.4, 11.5].into_iter().chain(disturbed).collect::<Vec<_>>(), 2);
         assert_eq!(compared(&before, &after, &[]), Exit::Failed);
         for number in 4..24 {
-            let place = RunFolder::at(after.path().join(format!("run-{number}")));
+            let folder = RunFolder::at(after.path().join(format!("run-{number}")));
             let mut result: vaultquake_model::RunResult =
-                serde_json::from_slice(&std::fs::read(place.result_json()).unwrap()).unwrap();
+                serde_json::from_slice(&std::fs::read(folder.result_json()).unwrap()).unwrap();
             for row in result.objectives.iter_mut().filter(|row| row.id == "failover.mttr") {
                 row.verdict = vaultquake_model::Verdict::Inconclusive;
             }
-            place.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
+            folder.write_whole("result.json", &serde_json::to_vec(&result).unwrap()).unwrap();
         }
         assert_eq!(compared(&before, &after, &[]), Exit::Pass);
         let a = runs(before.path()).unwrap();

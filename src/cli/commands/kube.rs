@@ -11,9 +11,11 @@ pub fn kube(command: Command) -> Exit {
     use vaultquake_kube_driver as kubernetes;
     match command {
         Command::Kube { command: KubeCommand::Check(args) } => kubernetes::check(&args),
-        Command::Kube { command: KubeCommand::Clean { place, drain } } => kubernetes::clean(&place, &drain),
-        Command::Kube { command: KubeCommand::Role { scenarios, place, node, features } } => {
-            kubernetes::role(&scenarios, &place, &node, &features)
+        Command::Kube { command: KubeCommand::Clean { location, drain } } => {
+            kubernetes::clean(&location, &drain)
+        }
+        Command::Kube { command: KubeCommand::Role { scenarios, place: location, node, features } } => {
+            kubernetes::role(&scenarios, &location, &node, &features)
         }
         Command::KubeHook(args) => kubernetes::hook(&args),
         Command::KubeRunner => kubernetes::runner(),

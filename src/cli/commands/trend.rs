@@ -30,11 +30,11 @@ pub fn trend(folder: &Path) -> Exit {
     if RunFolder::at(folder).run_json().is_file() {
         return Exit::Pass;
     }
-    let place = RunFolder::at(folder);
+    let directory = RunFolder::at(folder);
     let suite = read_suite(folder);
-    let slo = suite.as_ref().and_then(|suite| read_slo(&place, suite));
+    let slo = suite.as_ref().and_then(|suite| read_slo(&directory, suite));
     let page = report::shards_index(&runs, &trends, suite.as_ref(), &report::Shards::default(), slo.as_ref());
-    match place.write_whole(INDEX, page.as_bytes()) {
+    match directory.write_whole(INDEX, page.as_bytes()) {
         Ok(path) => {
             outln!("\nindex: {}", path.display());
             Exit::Pass
@@ -48,8 +48,8 @@ pub fn trend(folder: &Path) -> Exit {
 
 fn merge_shards(folder: &Path, merged: &Merged) -> Exit {
     let Merged { report: suite, shards, slo, runs, unread } = merged;
-    for why in unread {
-        errln!("vaultquake: skipped: {why}");
+    for reason in unread {
+        errln!("vaultquake: skipped: {reason}");
     }
     let trends = compare::trends(runs);
     outln!("{}", report::trends(&trends).trim());

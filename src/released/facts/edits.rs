@@ -127,8 +127,9 @@ impl<'a> Facts<'a> {
         let mut gained: HashMap<Address, i64> = HashMap::new();
         self.listed().for_each(|op| *gained.entry(op).or_default() += 1);
         self.converted.listed.iter().for_each(|op| *gained.entry(*op).or_default() -= 1);
-        let own = self.run.history.iter().filter(|op| gained.remove(&address(*op)).is_none_or(|by| by >= 0));
-        let mut history: Vec<_> = own.cloned().collect();
+        let unedited =
+            self.run.history.iter().filter(|op| gained.remove(&address(*op)).is_none_or(|by| by >= 0));
+        let mut history: Vec<_> = unedited.cloned().collect();
         let listed = self.operation_lists().flatten().copied();
         history.extend(listed.filter(|op| gained.remove(&address(*op)).is_some_and(|by| by > 0)).cloned());
         history

@@ -58,8 +58,8 @@ impl<'a> Facts<'a> {
     pub fn of(run: &'a SavedRun) -> Self {
         let converted = Converted::new(run);
         let inner = converted.unedited();
-        let list = |places: Vec<u32>| {
-            let ops: Vec<_> = places.into_iter().map(|at| &run.history[at as usize]).collect();
+        let list = |indices: Vec<u32>| {
+            let ops: Vec<_> = indices.into_iter().map(|at| &run.history[at as usize]).collect();
             (Arc::new(ops.iter().copied().map(Timing::of).collect::<Vec<_>>()), ops)
         };
         let loads = inner.loads.iter().zip(&run.info.scenario.load).map(|(it, load)| {

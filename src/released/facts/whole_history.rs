@@ -116,14 +116,14 @@ pub struct Value<'a> {
 impl<'a> Values<'a> {
     /// `of_version_1` are all requests to KV version 1, in the order of the history.
     pub fn of(of_version_1: &[&'a Operation]) -> Self {
-        let place = |op: &Operation| op.key.zip(op.digest.as_deref().map(value_of));
+        let value_key = |op: &Operation| op.key.zip(op.digest.as_deref().map(value_of));
         let writes = of_version_1.iter().filter(|op| op.op.stores_a_version());
         let value = |write: &'a Operation| Value { write, age: Age { from: write.sent_us, until: u64::MAX } };
         let mut values: HashMap<_, _> =
-            writes.filter_map(|write| Some((place(write)?, value(write)))).collect();
+            writes.filter_map(|write| Some((value_key(write)?, value(write)))).collect();
         // A read can show earlier than the response to the write that the value had been stored.
         for op in of_version_1.iter().filter(|op| op.is_ok()) {
-            if let Some(value) = place(op).and_then(|place| values.get_mut(&place)) {
+            if let Some(value) = value_key(op).and_then(|found_key| values.get_mut(&found_key)) {
                 value.age.until = value.age.until.min(op.done_us);
             }
         }

@@ -73,15 +73,15 @@ fn interrupt(child: &Child) -> Result<(), Failed> {
 pub fn invalid_arguments(testbed: &Testbed) -> Result<(), Failed> {
     let program = env!("CARGO_BIN_EXE_vaultquake");
     let addr = testbed.file.nodes[0].api_addr.as_str();
-    for (words, reason) in [
+    for (arguments, reason) in [
         (vec!["no-such-engine"], "--list"),
         (vec!["--addr", addr], "--token-file"),
         (vec!["--addr", "localhost", "--token-file", "/nowhere/token"], "https://"),
         (vec!["--server", "opnbao@2.7.2"], "openbao@2.7.2"),
     ] {
-        let output = Command::new(program).arg("conform").args(&words).output()?;
+        let output = Command::new(program).arg("conform").args(&arguments).output()?;
         let right = output.status.code() == Some(64) && text(&output).contains(reason);
-        check(right, || format!("{words:?}: {} {}", output.status, text(&output)))?;
+        check(right, || format!("{arguments:?}: {} {}", output.status, text(&output)))?;
     }
     let mut command = Command::new(program);
     command.args(["conform", "--addr", addr, "--token-file", "/nowhere/token", "--ca-cert"]);

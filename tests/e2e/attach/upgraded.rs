@@ -10,8 +10,8 @@ use vaultquake_cluster::server::ServerBinary;
 use vaultquake_model::{Event, FaultKind, HookName, Server, Span, Target};
 
 pub fn by_their_hook(from: &ServerBinary, to: &ServerBinary) -> Result<(), Failed> {
-    let place = tempfile::tempdir()?;
-    let program = place.path().join("server");
+    let directory = tempfile::tempdir()?;
+    let program = directory.path().join("server");
     symlink(&from.path, &program)?;
     let mut testbed = Testbed::up(&program)?;
     let upgraded = || {

@@ -182,8 +182,8 @@ fn in_front_of_a_cluster<T>(
         "reference" | "proof" => String::new(),
         name => format!(" --broken {name}"),
     };
-    let own = std::env::current_exe()?;
-    let command = format!("'{}' {AS_SERVICE} --listen \"$VQ_LISTEN\"{broken}", own.display());
+    let this_program = std::env::current_exe()?;
+    let command = format!("'{}' {AS_SERVICE} --listen \"$VQ_LISTEN\"{broken}", this_program.display());
     let service = ServiceChoice::Command { command, redis: testbed.redis };
     let answered: Result<T, Failed> = runtime.block_on(async {
         let no_database = Err("a case that needs one".to_owned());

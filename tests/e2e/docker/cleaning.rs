@@ -13,12 +13,12 @@ use vaultquake_model::record::RunFolder;
 const HEALED_WITHIN: Duration = Duration::from_secs(90);
 
 /// Starts a run and waits until its leader is killed. Returns the run and its id.
-fn in_the_fault_phase(place: &Path) -> (Running, RunFolder, String) {
-    let file = place.join("scenario.yaml");
+fn in_the_fault_phase(directory: &Path) -> (Running, RunFolder, String) {
+    let file = directory.join("scenario.yaml");
     fs::write(&file, long_kill()).unwrap();
     let mut command = vaultquake();
-    command.arg("run").arg(file).args(["--backend", "docker", "--out"]).arg(place.join("out"));
-    let mut run = Running::start(place, &mut command);
+    command.arg("run").arg(file).args(["--backend", "docker", "--out"]).arg(directory.join("out"));
+    let mut run = Running::start(directory, &mut command);
     let folder = run.folder();
     run.wait_for_fault(&folder);
     let made = MadeList::read(&made_file(&folder.private())).unwrap();
@@ -26,8 +26,8 @@ fn in_the_fault_phase(place: &Path) -> (Running, RunFolder, String) {
     (run, folder, run_id)
 }
 
-fn clean(place: &Path, what: &Path) -> String {
-    let ended = Running::start(place, vaultquake().arg("clean").arg(what)).end(Duration::from_secs(60));
+fn clean(directory: &Path, what: &Path) -> String {
+    let ended = Running::start(directory, vaultquake().arg("clean").arg(what)).end(Duration::from_secs(60));
     ended.expect_code(0);
     ended.stdout
 }
@@ -47,12 +47,12 @@ pub fn sigkill_leaves_what_clean_removes(binary: &ServerBinary) {
     let name = format!("vq-{:06x}-n1", rand::random_range(0..1u32 << 24));
     let theirs = Theirs::start(&runtime.block_on(image(binary)), &["--name", &name]);
     let before = runtime.block_on(everything(""));
-    let place = place("sigkill");
-    let (run, folder, run_id) = in_the_fault_phase(&place);
+    let directory = place("sigkill");
+    let (run, folder, run_id) = in_the_fault_phase(&directory);
     let of_run = || runtime.block_on(of_run(&run_id));
     assert_eq!(of_run().len(), 4, "a network and three containers");
     assert!(
-        clean(&crate::harness::place("clean-alive"), &place.join("out"))
+        clean(&crate::harness::place("clean-alive"), &directory.join("out"))
             .contains("still active, not touched")
     );
     assert_eq!(of_run().len(), 4, "a living run keeps what it has");

@@ -48,9 +48,9 @@ pub fn leave_the_machine_as_it_was(_: &ServerBinary) {
         let summary =
             format!("cycle {cycle}: {fault} on {backend}, killed {} ms after the request", after.as_millis());
         eprintln!("{summary}");
-        let place = place(&format!("cycle-{cycle}"));
-        inject_and_kill(&place, fault, backend, after);
-        let clean = Running::start(&place, vaultquake().arg("clean").arg(place.join("out")));
+        let directory = place(&format!("cycle-{cycle}"));
+        inject_and_kill(&directory, fault, backend, after);
+        let clean = Running::start(&directory, vaultquake().arg("clean").arg(directory.join("out")));
         clean.end(Duration::from_secs(60)).expect_code(0);
         let mut now = machine();
         let began = std::time::Instant::now();
@@ -65,15 +65,15 @@ pub fn leave_the_machine_as_it_was(_: &ServerBinary) {
     }
 }
 
-fn inject_and_kill(place: &Path, fault: &str, backend: &str, after: Duration) {
+fn inject_and_kill(directory: &Path, fault: &str, backend: &str, after: Duration) {
     // Long enough that the run does not end by itself.
     let steady = FAST_STEADY.replace("hold: 2s", "hold: 60s");
     let text = format!("{steady}timeline: [{{ at: 0s, {fault}, heal_after: {HEAL_AFTER} }}]\n");
-    let file = place.join("scenario.yaml");
+    let file = directory.join("scenario.yaml");
     fs::write(&file, text).unwrap();
     let mut command = vaultquake();
-    command.arg("run").arg(file).args(["--backend", backend, "--out"]).arg(place.join("out"));
-    let mut run = Running::start(place, &mut command);
+    command.arg("run").arg(file).args(["--backend", backend, "--out"]).arg(directory.join("out"));
+    let mut run = Running::start(directory, &mut command);
     let folder = run.folder();
     run.wait_for_event(&folder, "the request of a fault", |event| {
         matches!(event, Event::FaultRequested { .. })

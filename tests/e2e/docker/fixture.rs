@@ -30,9 +30,9 @@ pub async fn image(binary: &ServerBinary) -> Image {
     engine.build_image(&source(binary), &mut |line| eprintln!("{line}")).await.unwrap()
 }
 
-/// The owner of a test run; `place` contains its lock file.
-pub fn owner(place: PathBuf) -> Owner {
-    Owner { run_id: format!("{:06x}", rand::random_range(0..1u32 << 24)), lock: place.join("lock") }
+/// The owner of a test run; `directory` contains its lock file.
+pub fn owner(directory: PathBuf) -> Owner {
+    Owner { run_id: format!("{:06x}", rand::random_range(0..1u32 << 24)), lock: directory.join("lock") }
 }
 
 pub fn client() -> Docker {

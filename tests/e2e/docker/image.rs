@@ -44,8 +44,8 @@ pub fn says_by_name_which_server_it_holds(binary: &ServerBinary) {
         let engine = Engine::connect().await.unwrap();
         let named = engine.named_image(&made.name, &mut |_| panic!("it is here")).await.unwrap();
         assert_eq!(named.id, made.id);
-        let place = tempfile::tempdir().unwrap();
-        let owner = owner(place.path().to_owned());
+        let directory = tempfile::tempdir().unwrap();
+        let owner = owner(directory.path().to_owned());
         let program = binary.product.binary();
         let output = engine.ask_image(&owner, &named, program, "version").await.unwrap().unwrap();
         assert_eq!(read_version(&output), Some((binary.product, binary.version.clone())), "{output}");
@@ -89,8 +89,8 @@ pub fn starts_a_program_marked_to_lock_memory(_: &ServerBinary) {
         imported.try_collect::<Vec<_>>().await.unwrap();
         let engine = Engine::connect().await.unwrap();
         let named = engine.named_image(&name, &mut |_| panic!("it is here")).await.unwrap();
-        let place = tempfile::tempdir().unwrap();
-        let owner = owner(place.path().to_owned());
+        let directory = tempfile::tempdir().unwrap();
+        let owner = owner(directory.path().to_owned());
         let mut outputs = Vec::new();
         for product in Product::ALL {
             outputs.push(engine.ask_image(&owner, &named, product.binary(), "version").await);

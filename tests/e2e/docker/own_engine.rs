@@ -69,9 +69,9 @@ impl OwnEngine {
         wait_for("the engine ends", DOWN_WITHIN, ended);
     }
 
-    fn has_nothing_after_clean(&self, keeper: &Keeper, place: &Path) {
+    fn has_nothing_after_clean(&self, keeper: &Keeper, directory: &Path) {
         let mut clean = self.vaultquake(keeper);
-        let cleaned = Running::start(place, clean.arg("clean").arg(place));
+        let cleaned = Running::start(directory, clean.arg("clean").arg(directory));
         cleaned.end(Duration::from_secs(60)).expect_code(0);
         let listed = |what: &[&str]| {
             let mut list = Command::new("docker");
@@ -133,16 +133,16 @@ impl Drop for Keeper {
 }
 
 pub fn restarted_in_the_middle(_: &ServerBinary) {
-    let place = place("restarted");
+    let directory = place("restarted");
     // Paths of sockets must be short.
     let folder = tempfile::Builder::new().prefix("vq-engine-").tempdir().unwrap();
     let keeper = Keeper::start();
     let mut engine = OwnEngine::start(folder.path(), &keeper);
-    let file = place.join("scenario.yaml");
+    let file = directory.join("scenario.yaml");
     fs::write(&file, FAST_STEADY.replace("steady: 3s", "steady: 120s")).unwrap();
     let mut command = engine.vaultquake(&keeper);
-    command.arg("run").arg(file).args(["--backend", "docker", "--out"]).arg(place.join("out"));
-    let mut run = Running::start(&place, &mut command);
+    command.arg("run").arg(file).args(["--backend", "docker", "--out"]).arg(directory.join("out"));
+    let mut run = Running::start(&directory, &mut command);
     let run_folder = run.folder();
     run.wait_for_event(&run_folder, "the steady phase", |event| {
         matches!(event, Event::Phase { phase: Phase::Steady })
@@ -152,26 +152,26 @@ pub fn restarted_in_the_middle(_: &ServerBinary) {
     let ended = run.end(ENDS_WITHIN);
     ended.expect_code(3);
     ended.expect_stderr(&["the container engine closed the connection"]);
-    engine.has_nothing_after_clean(&keeper, &place);
+    engine.has_nothing_after_clean(&keeper, &directory);
 }
 
 /// The image does not fit on the disk.
 pub fn with_a_full_disk(_: &ServerBinary) {
-    let place = place("full-engine");
+    let directory = place("full-engine");
     let folder = tempfile::Builder::new().prefix("vq-engine-").tempdir().unwrap();
     let data = folder.path().join("data");
     fs::create_dir(&data).unwrap();
     let disk = MountedDisk::mount(&data).unwrap();
     let keeper = Keeper::start();
     let engine = OwnEngine::start(folder.path(), &keeper);
-    let file = place.join("scenario.yaml");
+    let file = directory.join("scenario.yaml");
     fs::write(&file, FAST_STEADY).unwrap();
     let mut command = engine.vaultquake(&keeper);
-    command.arg("run").arg(file).args(["--backend", "docker", "--out"]).arg(place.join("out"));
-    let ended = Running::start(&place, &mut command).end(ENDS_WITHIN);
+    command.arg("run").arg(file).args(["--backend", "docker", "--out"]).arg(directory.join("out"));
+    let ended = Running::start(&directory, &mut command).end(ENDS_WITHIN);
     ended.expect_code(3);
     ended.expect_stderr(&["no space left on device"]);
-    engine.has_nothing_after_clean(&keeper, &place);
+    engine.has_nothing_after_clean(&keeper, &directory);
     drop(engine);
     // What the engine wrote there does not matter.
     unmount_left(folder.path()).unwrap();

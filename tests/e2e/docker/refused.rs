@@ -58,9 +58,9 @@ pub fn a_container_of_that_name(binary: &ServerBinary) {
 }
 
 pub fn no_free_subnet(_: &ServerBinary) {
-    let place = place("no-subnet");
-    let theirs = owner(place.clone());
-    let ours = owner(place);
+    let directory = place("no-subnet");
+    let theirs = owner(directory.clone());
+    let ours = owner(directory);
     block_on(async {
         let engine = Engine::connect().await.unwrap();
         // Another user's network has this address range.
@@ -86,25 +86,25 @@ pub fn no_free_subnet(_: &ServerBinary) {
 
 /// An image from a registry that does not answer.
 pub fn an_image_that_cannot_be_had(_: &ServerBinary) {
-    let place = place("no-image");
+    let directory = place("no-image");
     let mut command = vaultquake();
     command.args(["run", SCENARIO, "--backend", "docker", "--server", "image:127.0.0.1:9/none:1"]);
-    command.arg("--out").arg(place.join("out")).current_dir(env!("CARGO_MANIFEST_DIR"));
-    let ended = Running::start(&place, &mut command).end(RUN_WITHIN);
+    command.arg("--out").arg(directory.join("out")).current_dir(env!("CARGO_MANIFEST_DIR"));
+    let ended = Running::start(&directory, &mut command).end(RUN_WITHIN);
     ended.expect_code(3);
     ended.expect_stderr(&["no image `127.0.0.1:9/none:1`", "cannot be pulled", "vaultquake server image"]);
-    assert!(!place.join("out").exists(), "there was nothing to run");
+    assert!(!directory.join("out").exists(), "there was nothing to run");
 }
 
 pub fn an_engine_that_does_not_answer(_: &ServerBinary) {
-    let place = place("no-engine");
+    let directory = place("no-engine");
     for host in ["unix:///nowhere/docker.sock", "tcp://127.0.0.1:9"] {
         let mut command = vaultquake();
         command.args(["run", SCENARIO, "--backend", "docker"]).env("DOCKER_HOST", host);
-        command.arg("--out").arg(place.join("out")).current_dir(env!("CARGO_MANIFEST_DIR"));
-        let ended = Running::start(&place, &mut command).end(RUN_WITHIN);
+        command.arg("--out").arg(directory.join("out")).current_dir(env!("CARGO_MANIFEST_DIR"));
+        let ended = Running::start(&directory, &mut command).end(RUN_WITHIN);
         ended.expect_code(3);
         ended.expect_stderr(&["no container engine answers", "systemctl start docker", "--backend process"]);
-        assert!(!place.join("out").exists(), "there was nothing to run");
+        assert!(!directory.join("out").exists(), "there was nothing to run");
     }
 }

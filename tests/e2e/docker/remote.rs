@@ -29,14 +29,14 @@ impl RemoteEngine {
         Self { script, folder, host }
     }
 
-    fn aim(&self, mut command: Command, words: &str) -> Command {
+    fn aim(&self, mut command: Command, arguments: &str) -> Command {
         command.envs([("DOCKER_HOST", &*self.host), ("DOCKER_TLS_VERIFY", "1"), ("DOCKER_BUILDKIT", "0")]);
-        command.env("DOCKER_CERT_PATH", self.folder.path()).args(words.split_whitespace());
+        command.env("DOCKER_CERT_PATH", self.folder.path()).args(arguments.split_whitespace());
         command
     }
 
-    fn docker(&self, words: &str) -> String {
-        output(&mut self.aim(Command::new("docker"), words))
+    fn docker(&self, arguments: &str) -> String {
+        output(&mut self.aim(Command::new("docker"), arguments))
     }
 
     fn build(&self, tag: &str, server: &str, refusal: &str) {
@@ -48,10 +48,10 @@ impl RemoteEngine {
         output(self.aim(Command::new("docker"), &build).arg(context));
     }
 
-    fn run(&self, place: &Path, scenario: &str, more: &str) -> Running {
-        fs::write(place.join("scenario.yaml"), scenario).unwrap();
-        let words = format!("run scenario.yaml --backend docker --out out {more}");
-        Running::start(place, self.aim(vaultquake(), &words).current_dir(place))
+    fn run(&self, directory: &Path, scenario: &str, more: &str) -> Running {
+        fs::write(directory.join("scenario.yaml"), scenario).unwrap();
+        let arguments = format!("run scenario.yaml --backend docker --out out {more}");
+        Running::start(directory, self.aim(vaultquake(), &arguments).current_dir(directory))
     }
 
     fn objects(&self) -> String {

@@ -13,7 +13,7 @@ pub fn is_understood(vault: PathBuf) -> Result<(), Failed> {
     let shared = Arc::new(Shared::default());
     let proxy = |url: &String| servers.runtime.block_on(enterprise_proxy::start(url.clone(), shared.clone()));
     servers.describe(&servers.urls.iter().map(proxy).collect::<Vec<_>>())?;
-    for (mode, scenario, arguments, words) in [
+    for (mode, scenario, arguments, expected) in [
         (Mode::DrSecondary, LEADER_KILL, &[][..], "is a disaster recovery secondary"),
         (Mode::Zones, LEADER_KILL, &[], "1 non-voter that may be promoted"),
         (Mode::Enterprise, UPGRADE, &["--to", "vault@2.0.2"], "write --to vault@2.0.2+ent"),
@@ -22,7 +22,7 @@ pub fn is_understood(vault: PathBuf) -> Result<(), Failed> {
         (Mode::Old, UPGRADE, &["--to", "openbao@2.7.2"], "the nodes are vault and would become openbao"),
     ] {
         *shared.mode.lock().unwrap() = mode;
-        servers.refuses(scenario, arguments, words);
+        servers.refuses(scenario, arguments, expected);
     }
 
     *shared.mode.lock().unwrap() = Mode::Restricted;

@@ -25,7 +25,11 @@ pub struct Servers {
 
 impl Servers {
     /// `storage` gets the name of a node and the address of the first, and returns its storage stanza.
-    pub fn start(place: &Path, vault: &Path, storage: impl Fn(&str, &str) -> String) -> Result<Self, Failed> {
+    pub fn start(
+        directory: &Path,
+        vault: &Path,
+        storage: impl Fn(&str, &str) -> String,
+    ) -> Result<Self, Failed> {
         let ports = reserve(6)?;
         let urls: Vec<_> =
             ports[..3].iter().map(|port| format!("http://127.0.0.1:{}", port.port())).collect();
@@ -39,19 +43,25 @@ impl Servers {
                  tls_disable = true\n}}\n",
                 storage(&id, &urls[0])
             );
-            fs::write(place.join(format!("{id}.hcl")), configuration)?;
+            fs::write(directory.join(format!("{id}.hcl")), configuration)?;
         }
         let start = format!(
             "mkdir -p $1\nCHECKPOINT_DISABLE=1 AWS_EC2_METADATA_DISABLED=true setsid '{}' server \
              -config='{}'/$1.hcl >>$1.log 2>&1 &\necho $! > $1.pid\n",
             vault.display(),
-            place.display()
+            directory.display()
         );
-        fs::write(place.join("start.sh"), start)?;
-        let place = place.to_owned();
+        fs::write(directory.join("start.sh"), start)?;
+        let directory = directory.to_owned();
         let runtime = Runtime::new()?;
-        let mut servers =
-            Self { place, urls, runtime, token: String::new(), cluster_id: String::new(), _ports: ports };
+        let mut servers = Self {
+            place: directory,
+            urls,
+            runtime,
+            token: String::new(),
+            cluster_id: String::new(),
+            _ports: ports,
+        };
         servers.initialise()?;
         Ok(servers)
     }
@@ -80,8 +90,8 @@ impl Servers {
     }
 
     /// With Raft as storage.
-    pub fn with_raft(place: &Path, vault: &Path) -> Result<Self, Failed> {
-        let servers = Self::start(place, vault, |id, first| {
+    pub fn with_raft(directory: &Path, vault: &Path) -> Result<Self, Failed> {
+        let servers = Self::start(directory, vault, |id, first| {
             let join = if id == "n1" {
                 String::new()
             } else {
@@ -144,11 +154,11 @@ impl Servers {
     }
 
     /// The scenario must end with these words before any node is touched.
-    pub fn refuses(&self, rest: &str, arguments: &[&str], words: &str) {
+    pub fn refuses(&self, rest: &str, arguments: &[&str], expected: &str) {
         let pids = || ["n1.pid", "n2.pid", "n3.pid"].map(|name| fs::read(self.place.join(name)).unwrap());
         let before = pids();
         let ended: Ended = self.run(rest, arguments).end(ENDS_WITHIN);
-        assert!(ended.code != Some(0) && ended.all().contains(words), "{words}: {}", ended.all());
+        assert!(ended.code != Some(0) && ended.all().contains(expected), "{expected}: {}", ended.all());
         assert_eq!(pids(), before);
         assert!(!self.place.join("upgraded").exists() && !self.place.join("isolated").exists());
     }

@@ -16,7 +16,7 @@ fn on_storage(
     (vault, storage): (PathBuf, Storage),
     test: impl Fn(&Servers) -> Result<(), Failed>,
 ) -> Result<(), Failed> {
-    let place = place(name);
+    let directory = place(name);
     let runtime = Runtime::new()?;
     let mut tuning = ServerTuning::default();
     let plan = StoragePlan {
@@ -25,11 +25,13 @@ fn on_storage(
         is_vault: true,
         loses_power: false,
         has_links: false,
-        private: &place,
+        private: &directory,
     };
     let server = runtime.block_on(StorageServer::start(&plan))?.ok_or("Raft has no server")?;
     tuning.storage_addresses = server.addresses();
-    test(&Servers::start(&place, &vault, |id, _| storage_stanza::render(storage, &tuning, id, &place))?)
+    test(&Servers::start(&directory, &vault, |id, _| {
+        storage_stanza::render(storage, &tuning, id, &directory)
+    })?)
 }
 
 pub fn killed_leader(programs: (PathBuf, Storage)) -> Result<(), Failed> {
@@ -87,9 +89,9 @@ pub fn removed_member(vault: PathBuf) -> Result<(), Failed> {
     Ok(())
 }
 
-fn fails_for(running: Running, place: &Path, reason: &str) {
+fn fails_for(running: Running, directory: &Path, reason: &str) {
     let ended = running.end(ENDS_WITHIN);
-    let result = result(&find_runs(place)[0]);
+    let result = result(&find_runs(directory)[0]);
     assert_eq!(result.verdict, Verdict::Fail, "{}", ended.all());
     assert!(result.reasons.iter().any(|text| text.contains(reason)), "{}", ended.all());
 }

@@ -6,7 +6,7 @@ use std::fs;
 use std::path::Path;
 use vaultquake_model::{ObjectiveRow, Verdict};
 
-fn run(testbed: &Testbed, place: &Path, limit: &str, step: &str) -> Running {
+fn run(testbed: &Testbed, directory: &Path, limit: &str, step: &str) -> Running {
     let text = format!(
         "name: pods\nsummary: Pods start during a fault.\nblueprint: alphapulse\nobjectives: [{{ id: \
          client.startup, target: \"{limit}\" }}]\nclients: [{{ id: app, program: agent, route: service:all, \
@@ -14,15 +14,15 @@ fn run(testbed: &Testbed, place: &Path, limit: &str, step: &str) -> Running {
          10/s }}]\nsteady: 10s\ntimeline: [{step}]\nrecovery: {{ within: 60s, hold: 5s }}\nexpect: \
          [client.startup]\n"
     );
-    let scenario = place.join("scenario.yaml");
+    let scenario = directory.join("scenario.yaml");
     fs::write(&scenario, text).unwrap();
-    fs::write(place.join("agent.hcl"), "auto_auth { method \"kubernetes\" { max_backoff = \"4s\" } }")
+    fs::write(directory.join("agent.hcl"), "auto_auth { method \"kubernetes\" { max_backoff = \"4s\" } }")
         .unwrap();
-    Running::start(place, &mut testbed.run(&scenario, &place.join("out")))
+    Running::start(directory, &mut testbed.run(&scenario, &directory.join("out")))
 }
 
-fn startup(place: &Path) -> ObjectiveRow {
-    let rows = result(&find_runs(place).pop().expect("a run folder")).objectives;
+fn startup(directory: &Path) -> ObjectiveRow {
+    let rows = result(&find_runs(directory).pop().expect("a run folder")).objectives;
     rows.into_iter().find(|row| row.id == "client.startup").expect("the row")
 }
 
@@ -49,11 +49,12 @@ pub fn a_full_quota_is_inconclusive(testbed: &mut Testbed) {
     let before = testbed.before();
     // The servers, two runners and the client's own pod.
     testbed.shell("k create quota pods --hard pods=6");
-    let place = place("pods-quota");
-    let ended = run(testbed, &place, "< 45 s", "{ at: 0s, kill: leader, heal_after: 15s }").end(RUN_WITHIN);
+    let directory = place("pods-quota");
+    let ended =
+        run(testbed, &directory, "< 45 s", "{ at: 0s, kill: leader, heal_after: 15s }").end(RUN_WITHIN);
     testbed.shell("k delete quota pods");
     ended.expect_code(2);
-    let row = startup(&place);
+    let row = startup(&directory);
     assert!(row.verdict == Verdict::Inconclusive && row.note.contains("exceeded quota"), "{row:?}");
     testbed.wait_until_as(&before);
 }

@@ -82,17 +82,18 @@ fn the_mended_chart_is_checked(testbed: &mut Testbed) {
     let checked =
         Running::start(&place("check-mended"), &mut testbed.vaultquake(&["kube", "check"])).end(RUN_WITHIN);
     checked.expect_code(0);
-    let is_quiet = !["(outage)", "(risk)", "not checked"].iter().any(|words| checked.stdout.contains(words));
+    let is_quiet =
+        !["(outage)", "(risk)", "not checked"].iter().any(|phrase| checked.stdout.contains(phrase));
     assert!(is_quiet, "{}", checked.all());
 }
 
 fn leader_kill(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
-    let place = place("leader-kill");
-    let ended = run(testbed, &place, "{ at: 0s, kill: leader, heal_after: 5s }").end(RUN_WITHIN);
+    let directory = place("leader-kill");
+    let ended = run(testbed, &directory, "{ at: 0s, kill: leader, heal_after: 5s }").end(RUN_WITHIN);
     ended.expect_code(0);
-    let folder = find_runs(&place).pop().expect("a run folder");
+    let folder = find_runs(&directory).pop().expect("a run folder");
     assert_eq!(result(&folder).verdict, Verdict::Pass, "{}", ended.all());
     assert!(folder.root().join("report.html").exists(), "{}", ended.all());
     let history = read_run(&folder).unwrap().history;
@@ -125,13 +126,13 @@ fn killed_runner(testbed: &mut Testbed) {
 fn lost_further_runner(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
-    let place = place("further-runner-lost");
-    let run = run_until_fault(testbed, &place, 20);
+    let directory = place("further-runner-lost");
+    let run = run_until_fault(testbed, &directory, 20);
     testbed.kill_pod("vaultquake-runner-2");
     let ended = run.end(RUN_WITHIN);
     ended.expect_code(3);
     assert!(ended.all().contains("runner 2 was lost"), "{}", ended.all());
-    assert_eq!(result(&find_runs(&place).pop().unwrap()).verdict, Verdict::Inconclusive);
+    assert_eq!(result(&find_runs(&directory).pop().unwrap()).verdict, Verdict::Inconclusive);
     testbed.wait_until_as(&before);
 }
 
@@ -148,24 +149,24 @@ fn lost_volume(testbed: &mut Testbed, layout: Layout) {
     testbed.wait_until_as(&before);
 }
 
-fn run(testbed: &Testbed, place: &Path, timeline: &str) -> Running {
-    Running::start(place, &mut testbed.run(&scenario(place, timeline), &place.join("out")))
+fn run(testbed: &Testbed, directory: &Path, timeline: &str) -> Running {
+    Running::start(directory, &mut testbed.run(&scenario(directory, timeline), &directory.join("out")))
 }
 
-fn scenario(place: &Path, timeline: &str) -> PathBuf {
+fn scenario(directory: &Path, timeline: &str) -> PathBuf {
     // Nobody can change the timing of servers that already run, and at their own they need longer.
     let text = fast(timeline).replace("server: { performance_multiplier: 1 }\n", "");
     let text = text.replace("within: 30s", "within: 60s");
-    let scenario = place.join("scenario.yaml");
+    let scenario = directory.join("scenario.yaml");
     fs::write(&scenario, text).unwrap();
     scenario
 }
 
 /// Cuts the leader off for so many seconds.
-fn run_until_fault(testbed: &Testbed, place: &Path, seconds: u32) -> Running {
-    let run = run(testbed, place, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
+fn run_until_fault(testbed: &Testbed, directory: &Path, seconds: u32) -> Running {
+    let run = run(testbed, directory, &format!("{{ at: 0s, isolate: leader, heal_after: {seconds}s }}"));
     wait_for("the fault", RUN_WITHIN, || {
-        let printed = fs::read_to_string(place.join("stdout")).unwrap() + &run.stderr();
+        let printed = fs::read_to_string(directory.join("stdout")).unwrap() + &run.stderr();
         if printed.contains(" f1: ") { Some(()) } else { None }
     });
     run

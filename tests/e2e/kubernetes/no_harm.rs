@@ -20,10 +20,10 @@ fn expect_refusal(testbed: &Testbed, timeline: &str, options: &[&str], words: &[
     let state = "k get statefulsets,pods,nodes --output \
                  custom-columns=:.metadata.uid,:.metadata.generation,:.metadata.deletionTimestamp,:.spec.\
                  unschedulable";
-    let place = place("refused");
+    let directory = place("refused");
     let before = testbed.shell(state);
-    let mut command = testbed.run(&scenario(&place, timeline), &place.join("out"));
-    let ended = Running::start(&place, command.args(options)).end(RUN_WITHIN);
+    let mut command = testbed.run(&scenario(&directory, timeline), &directory.join("out"));
+    let ended = Running::start(&directory, command.args(options)).end(RUN_WITHIN);
     ended.expect_code(64);
     ended.expect_stderr(words);
     assert_eq!(testbed.shell(state), before);
@@ -73,9 +73,9 @@ pub fn drain_by_an_operator(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let node = node_of(testbed, true);
-    let place = place("operator");
-    let scenario = scenario(&place, DRAIN);
-    let kubeconfig = place.join("kubeconfig");
+    let directory = place("operator");
+    let scenario = scenario(&directory, DRAIN);
+    let kubeconfig = directory.join("kubeconfig");
     let roles = format!(
         "vaultquake kube role '{}' --context vaultquake-test --namespace openbao --runners 2 --node {node}",
         scenario.display()
@@ -90,13 +90,13 @@ pub fn drain_by_an_operator(testbed: &mut Testbed) {
          ! grep client-key '{0}'",
         kubeconfig.display()
     ));
-    let mut command = testbed.run_as(Some(&kubeconfig), &scenario, &place.join("out"));
-    let ended = Running::start(&place, command.args(["--drain", &node])).end(RUN_WITHIN);
+    let mut command = testbed.run_as(Some(&kubeconfig), &scenario, &directory.join("out"));
+    let ended = Running::start(&directory, command.args(["--drain", &node])).end(RUN_WITHIN);
     testbed.shell(&format!(
         "{roles} | k delete --filename -; k delete serviceaccount,rolebinding,clusterrolebinding operator"
     ));
     ended.expect_code(0);
-    let result = result(&find_runs(&place).pop().unwrap());
+    let result = result(&find_runs(&directory).pop().unwrap());
     assert!(result.faults[0].evidence.contains(&format!("{node} is cordoned")), "{}", ended.all());
     // The server goes on for the 5 s of its preStop hook.
     let mttr = result.objectives.iter().find(|row| row.id == "failover.mttr").unwrap();

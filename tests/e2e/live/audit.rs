@@ -18,9 +18,9 @@ fn row(folder: &RunFolder, id: &str) -> InvariantRow {
 
 /// Sets the server's own option for it without the harness knowing.
 pub fn values_written_down_as_they_are() {
-    let place = place("audit-raw");
+    let directory = place("audit-raw");
     let Ok(server) = default_server() else { panic!("it was there before") };
-    let wrapper = place.join("bao");
+    let wrapper = directory.join("bao");
     let script = format!(
         "#!/bin/sh\n\
          for word in \"$@\"; do case \"$word\" in -config=*)\n\
@@ -31,16 +31,16 @@ pub fn values_written_down_as_they_are() {
     );
     fs::write(&wrapper, script).unwrap();
     fs::set_permissions(&wrapper, fs::Permissions::from_mode(0o755)).unwrap();
-    let file = place.join("scenario.yaml");
+    let file = directory.join("scenario.yaml");
     fs::write(&file, scenario()).unwrap();
     let mut command = vaultquake();
-    command.arg("run").arg(file).arg("--out").arg(place.join("out"));
+    command.arg("run").arg(file).arg("--out").arg(directory.join("out"));
     command.arg("--server").arg(format!("openbao={}", wrapper.display()));
-    let Finished { folder, ended } = finish(Running::start(&place, &mut command));
+    let Finished { folder, ended } = finish(Running::start(&directory, &mut command));
     ended.expect_code(1);
     let row = row(&folder, "no-plaintext");
     assert_eq!(row.verdict, Verdict::Fail);
-    let says = |words: &str| row.violations.iter().any(|violation| violation.summary.contains(words));
+    let says = |phrase: &str| row.violations.iter().any(|violation| violation.summary.contains(phrase));
     assert!(says("the audit files of n1 contain the canary") && says("(raw, in audit.log)"), "{row:#?}");
 }
 

@@ -61,35 +61,43 @@ async fn plant_and_work(operator: &Client) -> Vec<String> {
 }
 
 /// Leaves `prod.snap`, `keys` and `audit.log`.
-async fn original(place: &Path) -> Vec<String> {
-    let (cluster, access, _, _ports) = one_node(place, TO, None).await;
+async fn original(directory: &Path) -> Vec<String> {
+    let (cluster, access, _, _ports) = one_node(directory, TO, None).await;
     let node = &cluster.nodes()[0];
     let operator = Client::new(&node.endpoint).unwrap().with_token(&access.root_token);
     let log = &cluster.files(&node.id).audit[0];
     let of_today = fs::read(log).unwrap().len();
     cluster.set_clock(&node.id, -3 * DAY_S).unwrap();
     let credentials = plant_and_work(&operator).await;
-    fs::write(place.join("audit.log"), &fs::read(log).unwrap()[of_today..]).unwrap();
+    fs::write(directory.join("audit.log"), &fs::read(log).unwrap()[of_today..]).unwrap();
     let snapshot = operator.get_bytes("sys/storage/raft/snapshot").await.unwrap();
     cluster.shut_down().await;
-    fs::write(place.join("prod.snap"), snapshot).unwrap();
-    fs::write(place.join("keys"), access.unseal_keys.join("\n")).unwrap();
-    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+    fs::write(directory.join("prod.snap"), snapshot).unwrap();
+    fs::write(directory.join("keys"), access.unseal_keys.join("\n")).unwrap();
+    fs::set_permissions(directory.join("keys"), Permissions::from_mode(0o600)).unwrap();
     credentials
 }
 
-fn calendar(place: &Path, options: &[&str], exit_code: i32) -> Calendar {
+fn calendar(directory: &Path, options: &[&str], exit_code: i32) -> Calendar {
     let machine = take_machine();
-    let credentials = Runtime::new().unwrap().block_on(original(place));
+    let credentials = Runtime::new().unwrap().block_on(original(directory));
     drop(machine);
     let mut command = vaultquake();
-    command.current_dir(place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys", "--from", TO]);
+    command.current_dir(directory).args([
+        "rehearse",
+        "--snapshot",
+        "prod.snap",
+        "--keys",
+        "keys",
+        "--from",
+        TO,
+    ]);
     let config = "storage \"raft\" { path = \"data\" }\nlistener \"tcp\" { tls_disable = true }\n";
-    fs::write(place.join("server.hcl"), config).unwrap();
+    fs::write(directory.join("server.hcl"), config).unwrap();
     command.args(["--config", "server.hcl", "--audit-log", "audit.log", "--out", "out"]).args(options);
-    let ended = Running::start(place, &mut command).end(2 * RUN_WITHIN);
+    let ended = Running::start(directory, &mut command).end(2 * RUN_WITHIN);
     ended.expect_code(exit_code);
-    let files = walk(&place.join("out"));
+    let files = walk(&directory.join("out"));
     for text in files.iter().map(|file| fs::read_to_string(file).unwrap()).chain([ended.all()]) {
         assert!(!credentials.iter().any(|credential| text.contains(credential)), "a credential was written");
     }
@@ -131,9 +139,10 @@ fn proves_each_date() {
 }
 
 fn can_guard_a_night() {
-    let place = place("calendar-night");
-    fs::write(place.join("accept.yaml"), "accept: [{ ends: token, client: cron, reason: retired }]").unwrap();
-    let calendar = calendar(&place, &["--ahead", "1w", "--accept", "accept.yaml"], 0);
+    let directory = place("calendar-night");
+    fs::write(directory.join("accept.yaml"), "accept: [{ ends: token, client: cron, reason: retired }]")
+        .unwrap();
+    let calendar = calendar(&directory, &["--ahead", "1w", "--accept", "accept.yaml"], 0);
     assert_eq!(
         calendar.entries.iter().map(|entry| entry.accepted.as_deref()).collect::<Vec<_>>(),
         [Some("retired")]

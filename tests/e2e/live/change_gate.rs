@@ -26,8 +26,8 @@ const OVERLAP: &str = "bao write auth/cert/certs/first certificate=@ca.pem allow
     bao write -force transit/keys/index/rotate";
 
 /// Leaves `prod.snap`, `keys`, `ca.pem` and `audit.log`.
-async fn original(place: &Path) {
-    let (cluster, access, _, _ports) = one_node(place, TO, None).await;
+async fn original(directory: &Path) {
+    let (cluster, access, _, _ports) = one_node(directory, TO, None).await;
     let node = &cluster.nodes()[0];
     let operator = Client::new(&node.endpoint).unwrap().with_token(&access.root_token);
     for (path, body) in [
@@ -66,13 +66,13 @@ async fn original(place: &Path) {
     let login: Value = serde_json::from_slice(&login.body).unwrap();
     operator.with_token(login["auth"]["client_token"].as_str().unwrap()).get("kv/web").await.unwrap();
 
-    fs::write(place.join("audit.log"), daily(&fs::read_to_string(log).unwrap()[planted..])).unwrap();
-    fs::write(place.join("prod.snap"), operator.get_bytes("sys/storage/raft/snapshot").await.unwrap())
+    fs::write(directory.join("audit.log"), daily(&fs::read_to_string(log).unwrap()[planted..])).unwrap();
+    fs::write(directory.join("prod.snap"), operator.get_bytes("sys/storage/raft/snapshot").await.unwrap())
         .unwrap();
     cluster.shut_down().await;
-    fs::write(place.join("ca.pem"), ca).unwrap();
-    fs::write(place.join("keys"), access.unseal_keys.join("\n")).unwrap();
-    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+    fs::write(directory.join("ca.pem"), ca).unwrap();
+    fs::write(directory.join("keys"), access.unseal_keys.join("\n")).unwrap();
+    fs::set_permissions(directory.join("keys"), Permissions::from_mode(0o600)).unwrap();
 }
 
 /// The same entries on each of the last 35 days.
@@ -89,19 +89,19 @@ fn daily(log: &str) -> String {
 }
 
 pub fn stops_a_break_and_lists_a_grant() {
-    let place = place("change-gate");
+    let directory = place("change-gate");
     let machine = take_machine();
-    Runtime::new().unwrap().block_on(original(&place));
+    Runtime::new().unwrap().block_on(original(&directory));
     drop(machine);
 
-    let (ended, report) = rehearse(&place, "grant", &["--change", GRANT, "--fail-on", "breaks"]);
+    let (ended, report) = rehearse(&directory, "grant", &["--change", GRANT, "--fail-on", "breaks"]);
     ended.expect_code(0);
     let lists = report.change.unwrap().lists;
     assert_eq!((lists.all().count(), lists.gains.len()), (1, 1), "{lists:#?}");
     assert!(lists.gains[0].logins.concat().contains("allowed_common_names: `batch-*`"), "{lists:#?}");
     assert!(ended.all().contains("Who gains what"), "{}", ended.all());
 
-    let (ended, report) = rehearse(&place, "overlap", &["--change", OVERLAP, "--fail-on", "breaks"]);
+    let (ended, report) = rehearse(&directory, "overlap", &["--change", OVERLAP, "--fail-on", "breaks"]);
     ended.expect_code(1);
     let vaultquake_model::ChangeLists { breaks, undecided, .. } = report.change.unwrap().lists;
     assert!(undecided.iter().any(|it| it.what.contains("convergent ciphertext")), "{undecided:#?}");

@@ -36,7 +36,7 @@ pub struct Original {
 
 /// An empty cluster of one node, with its blueprint and its ports.
 pub async fn one_node(
-    place: &Path,
+    directory: &Path,
     server: &str,
     seal: Option<&SealStanza>,
 ) -> (ProcessCluster, Credentials, Blueprint, Vec<ports::ReservedPort>) {
@@ -49,7 +49,7 @@ pub async fn one_node(
         blueprint.seal.kind = SealKind::Transit;
     }
     let ports = ports::reserve(2).unwrap();
-    let nodes = place.join("original");
+    let nodes = directory.join("original");
     fs::create_dir_all(&nodes).unwrap();
     let cluster = ProcessCluster::prepare(ProcessOptions {
         binary,
@@ -71,15 +71,15 @@ pub async fn one_node(
 }
 
 /// Makes a cluster with every engine of the blueprint, takes a snapshot, and kills it before the lease ends.
-pub async fn original(place: &Path, seal: Option<&SealStanza>) -> Original {
+pub async fn original(directory: &Path, seal: Option<&SealStanza>) -> Original {
     let options = ProvisionOptions::from_env().unwrap();
     let installation = services::fetch_or_find(&options, &mut |text| eprintln!("{text}")).unwrap();
-    let database = Database::start(&installation, place, None).await.unwrap();
+    let database = Database::start(&installation, directory, None).await.unwrap();
     let session = database.session().await.unwrap();
     session.execute("ALTER SYSTEM SET log_connections = on").await.unwrap();
     session.execute("SELECT pg_reload_conf()").await.unwrap();
 
-    let (cluster, mut access, blueprint, _ports) = one_node(place, FROM, seal).await;
+    let (cluster, mut access, blueprint, _ports) = one_node(directory, FROM, seal).await;
     let node = &cluster.nodes()[0];
     let operator = Client::new(&node.endpoint).unwrap().with_token(&access.root_token);
     bootstrap::apply(&operator, &blueprint, "", None, &mut access, &Quiet).await.unwrap();
@@ -93,39 +93,39 @@ pub async fn original(place: &Path, seal: Option<&SealStanza>) -> Original {
     cluster.shut_down().await;
     assert_eq!(session.roles().await.unwrap().len(), 1, "the lease has a user in the database");
 
-    let snapshot = place.join("prod.snap");
-    let keys = place.join("keys");
+    let snapshot = directory.join("prod.snap");
+    let keys = directory.join("keys");
     fs::write(&snapshot, bytes).unwrap();
     fs::write(&keys, [access.unseal_keys, access.recovery_keys].concat().join("\n")).unwrap();
     fs::set_permissions(&keys, Permissions::from_mode(0o600)).unwrap();
-    Original { snapshot, keys, database, database_log: place.join("postgres.log") }
+    Original { snapshot, keys, database, database_log: directory.join("postgres.log") }
 }
 
-fn rehearse(place: &Path, original: &Original) -> Ended {
+fn rehearse(directory: &Path, original: &Original) -> Ended {
     let mut command = vaultquake();
     command.args(["rehearse", "--from", FROM, "--to", TO, "--snapshot"]).arg(&original.snapshot);
-    command.arg("--keys").arg(&original.keys).arg("--out").arg(place.join("out"));
-    Running::start(place, &mut command).end(2 * RUN_WITHIN)
+    command.arg("--keys").arg(&original.keys).arg("--out").arg(directory.join("out"));
+    Running::start(directory, &mut command).end(2 * RUN_WITHIN)
 }
 
 /// The mounts of the cluster as a blueprint, which leaves nothing else behind.
-fn blueprint(place: &Path, original: &Original) {
+fn blueprint(directory: &Path, original: &Original) {
     let mut command = vaultquake();
     command.args(["blueprint", "from-snapshot", "--from", FROM, "--out", "mine.yaml", "--snapshot"]);
-    command.arg(&original.snapshot).arg("--keys").arg(&original.keys).current_dir(place);
-    Running::start(place, &mut command).end(RUN_WITHIN).expect_code(0);
-    let written = fs::read_to_string(place.join("mine.yaml")).unwrap();
+    command.arg(&original.snapshot).arg("--keys").arg(&original.keys).current_dir(directory);
+    Running::start(directory, &mut command).end(RUN_WITHIN).expect_code(0);
+    let written = fs::read_to_string(directory.join("mine.yaml")).unwrap();
     assert!(written.contains("engine: database") && written.contains("threshold: 3"), "{written}");
-    assert!(!place.join("reports").exists(), "the run folder is left");
+    assert!(!directory.join("reports").exists(), "the run folder is left");
 }
 
 pub fn connections(original: &Original) -> usize {
     fs::read_to_string(&original.database_log).unwrap().matches(CONNECTED).count()
 }
 
-/// The last run in `place`, which must have replaced every node and tried to revoke the expired lease.
-pub fn rehearsed_run(place: &Path) -> RunFolder {
-    let run = find_runs(place).pop().unwrap();
+/// The last run in `directory`, which must have replaced every node and tried to revoke the expired lease.
+pub fn rehearsed_run(directory: &Path) -> RunFolder {
+    let run = find_runs(directory).pop().unwrap();
     let upgrade: UpgradeReport =
         serde_json::from_slice(&fs::read(run.root().join("copy.json")).unwrap()).unwrap();
     assert!(
@@ -138,22 +138,22 @@ pub fn rehearsed_run(place: &Path) -> RunFolder {
 }
 
 pub fn reaches_nothing_and_leaves_nothing() {
-    let place = place("copied");
+    let directory = place("copied");
     let runtime = Runtime::new().unwrap();
     let original = {
         let _machine = take_machine();
-        runtime.block_on(original(&place, None))
+        runtime.block_on(original(&directory, None))
     };
     let before = connections(&original);
     assert!(before > 0, "PostgreSQL writes down its connections");
-    blueprint(&place, &original);
-    let ended = rehearse(&place, &original);
+    blueprint(&directory, &original);
+    let ended = rehearse(&directory, &original);
     assert_eq!(connections(&original), before, "the copy reached the database");
     let roles = runtime.block_on(async { original.database.session().await.unwrap().roles().await.unwrap() });
     assert_eq!(roles.len(), 1, "the user of the lease is gone");
     ended.expect_code(0);
 
-    let run = rehearsed_run(&place);
+    let run = rehearsed_run(&directory);
     let left: Vec<_> = fs::read_dir(run.private()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
     assert_eq!(left, ["lock"], "parts of the copy are left");
     let info: Value = serde_json::from_slice(&fs::read(run.run_json()).unwrap()).unwrap();

@@ -86,31 +86,39 @@ async fn work_as_ann(operator: &Client) {
 }
 
 /// Leaves `prod.snap`, `keys` and `audit.log`.
-async fn original(place: &Path) {
-    let (cluster, access, _, _ports) = one_node(place, TO, None).await;
+async fn original(directory: &Path) {
+    let (cluster, access, _, _ports) = one_node(directory, TO, None).await;
     let node = &cluster.nodes()[0];
     let operator = Client::new(&node.endpoint).unwrap().with_token(&access.root_token);
     plant(&operator, &fs::read_to_string(cluster.ca_file().unwrap()).unwrap()).await;
-    fs::copy(cluster.ca_file().unwrap(), place.join("ca.pem")).unwrap();
+    fs::copy(cluster.ca_file().unwrap(), directory.join("ca.pem")).unwrap();
     let log = &cluster.files(&node.id).audit[0];
     let planted = fs::read(log).unwrap().len();
     work_as_ann(&operator).await;
-    fs::write(place.join("audit.log"), &fs::read(log).unwrap()[planted..]).unwrap();
+    fs::write(directory.join("audit.log"), &fs::read(log).unwrap()[planted..]).unwrap();
     operator.post("sys/quotas/rate-limit/all", json!({ "rate": 20 })).await.unwrap();
-    fs::write(place.join("prod.snap"), operator.get_bytes("sys/storage/raft/snapshot").await.unwrap())
+    fs::write(directory.join("prod.snap"), operator.get_bytes("sys/storage/raft/snapshot").await.unwrap())
         .unwrap();
     cluster.shut_down().await;
-    fs::write(place.join("keys"), access.unseal_keys.join("\n")).unwrap();
-    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+    fs::write(directory.join("keys"), access.unseal_keys.join("\n")).unwrap();
+    fs::set_permissions(directory.join("keys"), Permissions::from_mode(0o600)).unwrap();
 }
 
 /// Writes its run folder below `out`.
-pub fn rehearse(place: &Path, out: &str, options: &[&str]) -> (Ended, RehearsalReport) {
+pub fn rehearse(directory: &Path, out: &str, options: &[&str]) -> (Ended, RehearsalReport) {
     let mut command = vaultquake();
-    command.current_dir(place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys", "--from", TO]);
+    command.current_dir(directory).args([
+        "rehearse",
+        "--snapshot",
+        "prod.snap",
+        "--keys",
+        "keys",
+        "--from",
+        TO,
+    ]);
     command.args(["--audit-log", "audit.log", "--out", out]).args(options);
-    let ended = Running::start(place, &mut command).end(2 * RUN_WITHIN);
-    let files = walk(&place.join(out));
+    let ended = Running::start(directory, &mut command).end(2 * RUN_WITHIN);
+    let files = walk(&directory.join(out));
     for file in &files {
         let text = String::from_utf8_lossy(&fs::read(file).unwrap()).into_owned();
         assert!(
@@ -126,19 +134,19 @@ pub fn rehearse(place: &Path, out: &str, options: &[&str]) -> (Ended, RehearsalR
 }
 
 pub fn send_their_requests_as_load() {
-    let place = place("copied-clients-load");
+    let directory = place("copied-clients-load");
     let machine = take_machine();
-    Runtime::new().unwrap().block_on(original(&place));
+    Runtime::new().unwrap().block_on(original(&directory));
     drop(machine);
     // The snapshot has a quota of 20 requests a second.
     let scenario = "name: logged\nsummary: It serves.\nblueprint: alphapulse\nnodes: 1\nkeys: 4\nserver: { \
                     performance_multiplier: 1 }\nload: [{ workload: kv2.write, route: leader, rate: 1/s \
                     }]\nwarm_up: 1s\nsteady: 3s\nrecovery: { hold: 1s }\nexpect: [server-sound]\n";
-    fs::write(place.join("logged.yaml"), scenario).unwrap();
+    fs::write(directory.join("logged.yaml"), scenario).unwrap();
     let mut command = vaultquake();
-    command.current_dir(&place).args(["run", "logged.yaml", "--snapshot", "prod.snap", "--keys", "keys"]);
-    command.args(["--server", TO, "--traffic", "audit.log", "--out"]).arg(place.join("out"));
-    let run = finish(Running::start(&place, &mut command));
+    command.current_dir(&directory).args(["run", "logged.yaml", "--snapshot", "prod.snap", "--keys", "keys"]);
+    command.args(["--server", TO, "--traffic", "audit.log", "--out"]).arg(directory.join("out"));
+    let run = finish(Running::start(&directory, &mut command));
     run.ended.expect_code(0);
     let result = crate::harness::result(&run.folder);
     let row = result.objectives.iter().find(|row| row.id == "traffic.sent").unwrap();
@@ -150,12 +158,12 @@ pub fn send_their_requests_as_load() {
 }
 
 pub fn learn_what_a_change_does_to_them() {
-    let place = place("copied-clients");
+    let directory = place("copied-clients");
     let machine = take_machine();
-    Runtime::new().unwrap().block_on(original(&place));
+    Runtime::new().unwrap().block_on(original(&directory));
     drop(machine);
 
-    let (ended, same) = rehearse(&place, "same", &["--to", TO]);
+    let (ended, same) = rehearse(&directory, "same", &["--to", TO]);
     ended.expect_code(0);
     assert_eq!(same.copy.findings, []);
     let clients = same.clients.unwrap();
@@ -165,11 +173,14 @@ pub fn learn_what_a_change_does_to_them() {
     assert!(log["hashes_recognised"].as_u64() >= Some(2), "`shop` is a policy and a team: {log}");
 
     // The check passes only on a node that has the user's configuration.
-    fs::write(place.join("vault.hcl"), CONFIG).unwrap();
+    fs::write(directory.join("vault.hcl"), CONFIG).unwrap();
     let check = "bao read sys/mounts/kv/tune | grep -q 777h && bao read auth/jwt/role/deploy";
-    fs::write(place.join("check.sh"), check).unwrap();
-    let (ended, changed) =
-        rehearse(&place, "changed", &["--change", CHANGE, "--check", "sh check.sh", "--config", "vault.hcl"]);
+    fs::write(directory.join("check.sh"), check).unwrap();
+    let (ended, changed) = rehearse(
+        &directory,
+        "changed",
+        &["--change", CHANGE, "--check", "sh check.sh", "--config", "vault.hcl"],
+    );
     ended.expect_code(1);
     let found: Vec<&str> = changed.copy.findings.iter().map(|finding| finding.what.as_str()).collect();
     for expected in [
@@ -195,8 +206,8 @@ pub fn learn_what_a_change_does_to_them() {
     assert!(!rows.as_array().unwrap().iter().any(is_unchanged), "{rows:#}");
 
     let proposed =
-        walk(&place.join("changed")).into_iter().find(|file| file.ends_with("to-accept.yaml")).unwrap();
+        walk(&directory.join("changed")).into_iter().find(|file| file.ends_with("to-accept.yaml")).unwrap();
     let accepted = fs::read_to_string(proposed).unwrap().replace("reason: \"\"", "reason: intended");
-    fs::write(place.join("accept.yaml"), accepted).unwrap();
-    rehearse(&place, "accepted", &["--change", CHANGE, "--accept", "accept.yaml"]).0.expect_code(0);
+    fs::write(directory.join("accept.yaml"), accepted).unwrap();
+    rehearse(&directory, "accepted", &["--change", CHANGE, "--accept", "accept.yaml"]).0.expect_code(0);
 }

@@ -30,10 +30,13 @@ fn a_cut_store_is_repaired_and_a_flipped_bit_is_found() {
 
 /// The run fails unless all of its known findings occur.
 fn a_flipped_bit_spreads_from_the_leader() {
-    let place = place("spread");
-    finish(Running::start(&place, vaultquake().args(["run", "flipped-bit", "--out"]).arg(place.join("out"))))
-        .ended
-        .expect_code(0);
+    let directory = place("spread");
+    finish(Running::start(
+        &directory,
+        vaultquake().args(["run", "flipped-bit", "--out"]).arg(directory.join("out")),
+    ))
+    .ended
+    .expect_code(0);
 }
 
 /// The slow KMS keeps the node down for longer than the leader keeps its log.

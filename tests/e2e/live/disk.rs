@@ -68,11 +68,11 @@ fn mounts_below(folder: &Path) -> usize {
 }
 
 pub fn full_in_the_steady_phase() {
-    let place = place("disk");
-    let out = place.join("out");
-    let kept = place.join("kept");
+    let directory = place("disk");
+    let out = directory.join("out");
+    let kept = directory.join("kept");
     fs::create_dir(&out).unwrap();
-    let scenario = place.join("scenario.yaml");
+    let scenario = directory.join("scenario.yaml");
     fs::write(&scenario, runs::FAST_STEADY.replace("steady: 3s", "steady: 60s")).unwrap();
     // The disk disappears with the shell, so the script copies its content first.
     let script = "mount -t tmpfs -o size=$1m none \"$2\" && shift && out=$1 kept=$2 && shift 2 && \"$@\"
@@ -87,7 +87,7 @@ pub fn full_in_the_steady_phase() {
         .arg(&scenario)
         .arg("--out")
         .arg(&out);
-    let run = Running::start(&place, command.stdin(Stdio::null()));
+    let run = Running::start(&directory, command.stdin(Stdio::null()));
 
     let inside = Path::new("/proc").join(run.pid().to_string()).join("root");
     let seen_from_here = inside.join(out.strip_prefix("/").unwrap());

@@ -76,12 +76,12 @@ pub fn a_node_that_ignores_sigterm_is_killed_and_comes_back() {
 }
 
 pub fn a_change_of_leader_is_no_failure_of_conform() {
-    let place = place("conform-leader");
+    let directory = place("conform-leader");
     let mut conform = vaultquake();
-    conform.args(["conform", "kv2", "policy", "--out"]).arg(place.join("out"));
-    let run = Running::start(&place, &mut conform);
+    conform.args(["conform", "kv2", "policy", "--out"]).arg(directory.join("out"));
+    let run = Running::start(&directory, &mut conform);
     wait_for("a cluster", RUN_WITHIN, || run.stderr().contains("3 healthy voters").then_some(()));
-    let leader = processes_with(&format!("-config={}/", place.join("out").display()));
+    let leader = processes_with(&format!("-config={}/", directory.join("out").display()));
     let leader = leader.iter().find(|(_, command)| command.contains("/nodes/n1/")).unwrap().0;
     signal(leader, "STOP");
     std::thread::sleep(Duration::from_secs(8));

@@ -23,12 +23,12 @@ expect: [audit-complete, no-plaintext, no-lost-writes]
 ";
 
 fn start(name: &str, scenario: &str, length: &str) -> Running {
-    let place = place(name);
-    let file = place.join("scenario.yaml");
+    let directory = place(name);
+    let file = directory.join("scenario.yaml");
     fs::write(&file, scenario).unwrap();
     let mut command = vaultquake();
-    command.arg("run").arg(file).args(["--for", length, "--out"]).arg(place.join("out"));
-    Running::start(&place, command.env("VAULTQUAKE_ROTATE_AT", "20kB"))
+    command.arg("run").arg(file).args(["--for", length, "--out"]).arg(directory.join("out"));
+    Running::start(&directory, command.env("VAULTQUAKE_ROTATE_AT", "20kB"))
 }
 
 /// A stopped process stands for a server that hangs while it is sealed.

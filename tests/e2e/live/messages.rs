@@ -14,17 +14,17 @@ use vaultquake_cluster::machine::lock;
 const SCENARIO: &str = "scenarios/failover/leader-kill-fast.yaml";
 
 fn run(name: &str, arguments: &[&str]) -> Ended {
-    let place = place(name);
+    let directory = place(name);
     let mut command = vaultquake();
-    command.arg("run").args(arguments).arg("--out").arg(place.join("out"));
-    let ended = Running::start(&place, command.current_dir(env!("CARGO_MANIFEST_DIR"))).end(RUN_WITHIN);
+    command.arg("run").args(arguments).arg("--out").arg(directory.join("out"));
+    let ended = Running::start(&directory, command.current_dir(env!("CARGO_MANIFEST_DIR"))).end(RUN_WITHIN);
     assert!(!ended.stderr.contains("panicked"), "{}", ended.stderr);
     ended
 }
 
 /// A program that reports the version of OpenBao but does not serve.
-fn server_that_exits(place: &Path) -> PathBuf {
-    let path = place.join("bao");
+fn server_that_exits(directory: &Path) -> PathBuf {
+    let path = directory.join("bao");
     let script = "#!/bin/sh\n[ \"$1\" = version ] && echo 'OpenBao v2.7.2 (x)' && exit 0\n\
                   echo 'error: the moon is in the wrong house'\nexit 7\n";
     fs::write(&path, script).unwrap();
@@ -43,12 +43,12 @@ pub fn a_server_that_exits_at_once() {
 }
 
 pub fn an_out_folder_that_cannot_be() {
-    let place = place("out");
-    fs::write(place.join("taken"), "a file").unwrap();
-    let out = place.join("taken/below");
+    let directory = place("out");
+    fs::write(directory.join("taken"), "a file").unwrap();
+    let out = directory.join("taken/below");
     let mut command = vaultquake();
     command.arg("run").arg(SCENARIO).arg("--out").arg(&out).current_dir(env!("CARGO_MANIFEST_DIR"));
-    let ended = Running::start(&place, &mut command).end(Duration::from_secs(30 * 60));
+    let ended = Running::start(&directory, &mut command).end(Duration::from_secs(30 * 60));
     ended.expect_code(3);
     ended.expect_stderr(&["cannot write", &out.display().to_string()]);
     assert!(processes_with(&out.display().to_string()).is_empty());

@@ -22,24 +22,24 @@ recovery: { hold: 2s }
 expect: [failover.takeover, no-lost-writes, { read: auth/userpass/users/ann, status: 200, as: operator }]
 ";
 
-fn run_of(place: &Path, scenario: &str) -> Command {
-    fs::write(place.join("scenario.yaml"), scenario).unwrap();
+fn run_of(directory: &Path, scenario: &str) -> Command {
+    fs::write(directory.join("scenario.yaml"), scenario).unwrap();
     let mut command = vaultquake();
-    command.arg("run").arg(place.join("scenario.yaml")).arg("--out").arg(place.join("out"));
+    command.arg("run").arg(directory.join("scenario.yaml")).arg("--out").arg(directory.join("out"));
     command
 }
 
 pub fn a_copy_has_the_data_and_reaches_nothing() {
-    let place = place("own-data-copy");
+    let directory = place("own-data-copy");
     let runtime = tokio::runtime::Runtime::new().unwrap();
     let original = {
         let _machine = take_machine();
-        runtime.block_on(original(&place, None))
+        runtime.block_on(original(&directory, None))
     };
     let before = connections(&original);
-    let mut command = run_of(&place, ON_THE_COPY);
+    let mut command = run_of(&directory, ON_THE_COPY);
     command.args(["--server", FROM, "--snapshot"]).arg(&original.snapshot).arg("--keys").arg(&original.keys);
-    let run = finish(Running::start(&place, &mut command));
+    let run = finish(Running::start(&directory, &mut command));
     run.ended.expect_code(0);
     assert_eq!(connections(&original), before, "the copy reached the database");
     let log = fs::read_to_string(run.folder.logs().join("n1.log")).unwrap();
@@ -53,10 +53,11 @@ pub fn a_copy_has_the_data_and_reaches_nothing() {
 pub fn a_filled_store_is_counted_used_again_and_removed() {
     let cache = cache("own-data-cache");
     let steps = |name: &str| {
-        let place = place(name);
-        let mut command = run_of(&place, &format!("{FAST_STEADY}fill: {{ secrets: 1100, leases: 300 }}\n"));
+        let directory = place(name);
+        let mut command =
+            run_of(&directory, &format!("{FAST_STEADY}fill: {{ secrets: 1100, leases: 300 }}\n"));
         let Finished { ended, folder } =
-            finish(Running::start(&place, command.env("VAULTQUAKE_CACHE", &cache)));
+            finish(Running::start(&directory, command.env("VAULTQUAKE_CACHE", &cache)));
         ended.expect_code(0);
         let steps = events(&folder).into_iter().filter_map(|event| match event {
             Event::SetUp { step, .. } => Some(step + "\n"),

@@ -47,15 +47,15 @@ fn ignore_syncs() -> io::Result<()> {
 }
 
 fn run(scenario: &str, syncs: bool) -> RunResult {
-    let place = tempfile::tempdir_in(place("power")).unwrap().keep();
-    fs::write(place.join("scenario.yaml"), scenario).unwrap();
+    let directory = tempfile::tempdir_in(place("power")).unwrap().keep();
+    fs::write(directory.join("scenario.yaml"), scenario).unwrap();
     let mut command = vaultquake();
-    command.current_dir(&place).args(["run", "scenario.yaml", "--out", "out"]);
+    command.current_dir(&directory).args(["run", "scenario.yaml", "--out", "out"]);
     if !syncs {
         // SAFETY: The function makes one system call and allocates nothing.
         unsafe { command.pre_exec(ignore_syncs) };
     }
-    result(&finish(Running::start(&place, &mut command)).folder)
+    result(&finish(Running::start(&directory, &mut command)).folder)
 }
 
 fn takes_what_was_not_synced(scenario: &str) {

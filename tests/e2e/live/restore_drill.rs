@@ -35,8 +35,8 @@ listener "tcp" { tls_disable = true }
 
 /// Leaves `keys`, of which the first is wrong, and returns two snapshots. The second has a token that expires
 /// before it is restored.
-async fn original(place: &Path) -> [Vec<u8>; 2] {
-    let (cluster, access, _, _ports) = one_node(place, TO, None).await;
+async fn original(directory: &Path) -> [Vec<u8>; 2] {
+    let (cluster, access, _, _ports) = one_node(directory, TO, None).await;
     let operator = Client::new(&cluster.nodes()[0].endpoint).unwrap().with_token(&access.root_token);
     operator.post("sys/mounts/legacy", json!({ "type": "kv" })).await.unwrap();
     operator.post(&format!("legacy/{SECRET_NAME}"), json!({ "salary": "high" })).await.unwrap();
@@ -46,8 +46,8 @@ async fn original(place: &Path) -> [Vec<u8>; 2] {
     cluster.shut_down().await;
     let mut foreign = access.unseal_keys[0].clone();
     foreign.replace_range(..8, "Zm9yZWln");
-    fs::write(place.join("keys"), format!("{foreign}\n{}", access.unseal_keys.join("\n"))).unwrap();
-    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+    fs::write(directory.join("keys"), format!("{foreign}\n{}", access.unseal_keys.join("\n"))).unwrap();
+    fs::set_permissions(directory.join("keys"), Permissions::from_mode(0o600)).unwrap();
     [older, newer]
 }
 
@@ -75,13 +75,13 @@ fn damaged(snapshot: &[u8]) -> Vec<u8> {
     packed.into_inner().unwrap().finish().unwrap()
 }
 
-fn drill(place: &Path, out: &str, exit_code: i32) -> RestoreReport {
+fn drill(directory: &Path, out: &str, exit_code: i32) -> RestoreReport {
     let mut command = vaultquake();
-    command.current_dir(place).args(["rehearse", "--restore", "--snapshot", "backups", "--keys", "keys"]);
+    command.current_dir(directory).args(["rehearse", "--restore", "--snapshot", "backups", "--keys", "keys"]);
     command.args(["--from", TO, "--config", "server.hcl", "--rto", "15m", "--rpo", "6h", "--out", out]);
-    let ended = Running::start(place, &mut command).end(2 * RUN_WITHIN);
+    let ended = Running::start(directory, &mut command).end(2 * RUN_WITHIN);
     ended.expect_code(exit_code);
-    let mut files = walk(&place.join(out));
+    let mut files = walk(&directory.join(out));
     files.retain(|file| !file.parent().unwrap().ends_with("private"));
     for text in files.iter().map(|file| fs::read_to_string(file).unwrap()).chain([ended.all()]) {
         assert!(!text.contains(SECRET_NAME), "the name of a secret was written");
@@ -91,44 +91,44 @@ fn drill(place: &Path, out: &str, exit_code: i32) -> RestoreReport {
 }
 
 /// Leaves the older snapshot in `backups`, and returns the newer.
-fn back_up(place: &Path) -> Vec<u8> {
+fn back_up(directory: &Path) -> Vec<u8> {
     let machine = take_machine();
-    let [older, newer] = Runtime::new().unwrap().block_on(original(place));
+    let [older, newer] = Runtime::new().unwrap().block_on(original(directory));
     drop(machine);
-    fs::create_dir(place.join("backups")).unwrap();
-    fs::write(place.join("server.hcl"), FAST).unwrap();
-    fs::write(place.join("backups/1.snap"), older).unwrap();
+    fs::create_dir(directory.join("backups")).unwrap();
+    fs::write(directory.join("server.hcl"), FAST).unwrap();
+    fs::write(directory.join("backups/1.snap"), older).unwrap();
     newer
 }
 
 fn passes_a_whole_backup() {
-    let place = place("restore-whole");
-    back_up(&place);
-    let keys = fs::read_to_string(place.join("keys")).unwrap();
+    let directory = place("restore-whole");
+    back_up(&directory);
+    let keys = fs::read_to_string(directory.join("keys")).unwrap();
     let (_wrong, right) = keys.split_once('\n').unwrap();
-    fs::write(place.join("keys"), right).unwrap();
-    let report = drill(&place, "whole", 0);
+    fs::write(directory.join("keys"), right).unwrap();
+    let report = drill(&directory, "whole", 0);
     assert!(report.restore_ms.is_some() && report.unreadable == 0, "{report:?}");
 }
 
 fn names_what_is_damaged() {
-    let place = place("restore-drill");
-    let newer = back_up(&place);
-    fs::write(place.join("backups/2.snap"), damaged(&newer)).unwrap();
+    let directory = place("restore-drill");
+    let newer = back_up(&directory);
+    fs::write(directory.join("backups/2.snap"), damaged(&newer)).unwrap();
 
-    let report = drill(&place, "damaged", 1);
+    let report = drill(&directory, "damaged", 1);
     let not_passed = report.checks.iter().filter(|check| check.verdict != Verdict::Pass);
     assert_eq!(
         not_passed.map(|check| check.name.as_str()).collect::<Vec<_>>(),
         ["entries-readable", "key-shares"]
     );
     assert!(report.findings[1].starts_with("Key share 1 in"), "{:?}", report.findings);
-    assert!(walk(&place.join("damaged")).iter().any(|file| file.ends_with("runbook.md")));
+    assert!(walk(&directory.join("damaged")).iter().any(|file| file.ends_with("runbook.md")));
     assert_eq!((report.unreadable, report.undecided), (1, 0), "{:?}", report.problems);
     assert_eq!(report.problems[0].mount, "legacy/");
     assert!(report.restore_ms.is_some() && report.previous.is_some(), "{report:?}");
 
-    fs::write(place.join("backups/3.snap"), &newer[..newer.len() / 2]).unwrap();
-    let report = drill(&place, "cut-off", 1);
+    fs::write(directory.join("backups/3.snap"), &newer[..newer.len() / 2]).unwrap();
+    let report = drill(&directory, "cut-off", 1);
     assert_eq!(report.newest_whole.as_deref(), Some(Path::new("backups/2.snap")));
 }

@@ -17,8 +17,8 @@ pub fn cache(name: &str) -> PathBuf {
 }
 
 fn running(cache: &Path, name: &str, more: &[&str]) -> Running {
-    let place = place(&format!("reused-{name}"));
-    let file = place.join("scenario.yaml");
+    let directory = place(&format!("reused-{name}"));
+    let file = directory.join("scenario.yaml");
     fs::write(&file, FAST_STEADY).unwrap();
     let mut command = vaultquake();
     command
@@ -27,8 +27,8 @@ fn running(cache: &Path, name: &str, more: &[&str]) -> Running {
         .arg(file)
         .args(more)
         .arg("--out")
-        .arg(place.join("out"));
-    Running::start(&place, &mut command)
+        .arg(directory.join("out"));
+    Running::start(&directory, &mut command)
 }
 
 /// Whether the first node started with a saved store.

@@ -4,10 +4,10 @@ use crate::harness::{Finished, Running, finish, place, result, vaultquake};
 use std::path::Path;
 use vaultquake_model::{ObjectiveId, Verdict};
 
-fn roll(place: &Path, scenario: &str, from: &str, to: &str) -> Finished {
+fn roll(directory: &Path, scenario: &str, from: &str, to: &str) -> Finished {
     let mut command = vaultquake();
-    command.current_dir(place).args(["run", scenario, "--from", from, "--to", to, "--out", "out"]);
-    finish(Running::start(place, &mut command))
+    command.current_dir(directory).args(["run", scenario, "--from", from, "--to", to, "--out", "out"]);
+    finish(Running::start(directory, &mut command))
 }
 
 pub fn passes() {
@@ -29,9 +29,9 @@ pub fn fails() {
         assert!(text.contains(shipped), "{shipped}");
         text = text.replace(shipped, shorter);
     }
-    let place = place("rolling-fails");
-    std::fs::write(place.join("rolling.yaml"), text).unwrap();
-    let run = roll(&place, "./rolling.yaml", "openbao@2.7.2", "openbao@2.6.2");
+    let directory = place("rolling-fails");
+    std::fs::write(directory.join("rolling.yaml"), text).unwrap();
+    let run = roll(&directory, "./rolling.yaml", "openbao@2.7.2", "openbao@2.6.2");
     run.ended.expect_code(1);
     let result = result(&run.folder);
     let row = result.objectives.iter().find(|row| row.id == ObjectiveId::FailoverMttr.name()).unwrap();

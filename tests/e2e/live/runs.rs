@@ -11,8 +11,9 @@ use vaultquake_model::{Event, Phase};
 
 fn shipped(name: &str) -> Finished {
     let file = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios/failover").join(format!("{name}.yaml"));
-    let place = place(name);
-    let run = Running::start(&place, vaultquake().arg("run").arg(file).arg("--out").arg(place.join("out")));
+    let directory = place(name);
+    let run =
+        Running::start(&directory, vaultquake().arg("run").arg(file).arg("--out").arg(directory.join("out")));
     finish(run)
 }
 

@@ -140,12 +140,12 @@ pub fn planted_ones_are_found() {
 }
 
 pub fn stay_out_of_verbose_output() {
-    let place = place("verbose");
-    let file = place.join("scenario.yaml");
+    let directory = place("verbose");
+    let file = directory.join("scenario.yaml");
     fs::write(&file, fast("{ at: 0s, kill: leader, heal_after: 2s }")).unwrap();
     let mut command = vaultquake();
-    command.args(["run", "-vv"]).arg(file).arg("--out").arg(place.join("out"));
-    let run = finish(Running::start(&place, &mut command));
+    command.args(["run", "-vv"]).arg(file).arg("--out").arg(directory.join("out"));
+    let run = finish(Running::start(&directory, &mut command));
     run.ended.expect_stderr(&[
         "INFO taking the machine-wide lock",
         "INFO initialising n1",

@@ -17,15 +17,15 @@ const HEALED_WITHIN: Duration = Duration::from_secs(90);
 /// Other runs may be using the machine.
 const MACHINE_WITHIN: Duration = Duration::from_secs(30 * 60);
 
-fn start(place: &Path, scenarios: &[(&str, String)]) -> Running {
+fn start(directory: &Path, scenarios: &[(&str, String)]) -> Running {
     let mut command = vaultquake();
     command.arg("run");
     for (name, text) in scenarios {
-        let file = place.join(format!("{name}.yaml"));
+        let file = directory.join(format!("{name}.yaml"));
         fs::write(&file, text.replace("name: live\n", &format!("name: {name}\n"))).unwrap();
         command.arg(file);
     }
-    Running::start(place, command.args(["--jobs", "2"]).arg("--out").arg(place.join("out")))
+    Running::start(directory, command.args(["--jobs", "2"]).arg("--out").arg(directory.join("out")))
 }
 
 fn info(folder: &RunFolder) -> RunInfo {
@@ -54,12 +54,12 @@ fn overlap(a: &RunFolder, b: &RunFolder) -> bool {
 /// Two runs share the machine. A third one judges latency and runs after them, although it is listed between
 /// them.
 pub fn share_the_machine_but_for_latency() {
-    let place = place("side-by-side");
+    let directory = place("side-by-side");
     let kill = runs::fast("{ at: 0s, kill: leader, heal_after: 4s }");
     let latency = runs::FAST_STEADY.replace("[no-lost-writes]", "[read.p99]");
     let three = [("latency", latency), ("plain", runs::FAST_STEADY.to_owned()), ("kill", kill)];
-    let ended = start(&place, &three).end(MACHINE_WITHIN);
-    let runs = find_runs(&place);
+    let ended = start(&directory, &three).end(MACHINE_WITHIN);
+    let runs = find_runs(&directory);
     assert_eq!(runs.len(), 3, "{}", ended.all());
     let [latency, plain, kill] = ["latency", "plain", "kill"].map(|name| run_named(&runs, name));
 
@@ -109,13 +109,13 @@ fn readable(ended: &Ended) {
 
 /// One signal heals, reports and ends all runs, and no further run starts.
 pub fn sigint_ends_all_of_them() {
-    let place = place("side-by-side-sigint");
+    let directory = place("side-by-side-sigint");
     let long = runs::long_kill();
     let three = [("one", long.clone()), ("two", long), ("waiting", runs::FAST_STEADY.to_owned())];
-    let mut run = start(&place, &three);
+    let mut run = start(&directory, &three);
     run.folder();
     let both = wait_for("two faults", RUN_WITHIN, || {
-        let runs = find_runs(&place);
+        let runs = find_runs(&directory);
         let hit = |folder: &RunFolder| {
             events(folder).iter().any(|event| matches!(event, Event::FaultApplied { .. }))
         };
@@ -125,8 +125,8 @@ pub fn sigint_ends_all_of_them() {
     signal(run.pid(), "INT");
     let ended = run.end(HEALED_WITHIN);
     ended.expect_code(130);
-    assert_eq!(find_runs(&place).len(), 2, "a run began after the signal");
-    let left = || processes_with(&place.display().to_string());
+    assert_eq!(find_runs(&directory).len(), 2, "a run began after the signal");
+    let left = || processes_with(&directory.display().to_string());
     wait_for("the end of every process", GONE_WITHIN, || left().is_empty().then_some(()));
     for folder in &both {
         let events = events(folder);

@@ -26,13 +26,13 @@ const FROM: &str = "openbao@2.6.2";
 const SECRET_NAME: &str = "payroll-of-ann";
 
 /// Leaves `store` and `keys`.
-async fn original(place: &Path, binary: &Path, namespace: Option<&str>) {
+async fn original(directory: &Path, binary: &Path, namespace: Option<&str>) {
     let ports = ports::reserve(1).unwrap();
     let address = ports[0].addr();
-    let config = place.join("file.hcl");
+    let config = directory.join("file.hcl");
     let listener = format!("listener \"tcp\" {{\naddress = \"{address}\"\ntls_disable = true\n}}");
     fs::write(&config, format!("storage \"file\" {{ path = \"store\" }}\n{listener}\n")).unwrap();
-    let _server = spawn_server(binary, &config, &place.join("file.log")).unwrap();
+    let _server = spawn_server(binary, &config, &directory.join("file.log")).unwrap();
     let client = Client::new(&Endpoint::new(&format!("http://{address}"), None).unwrap()).unwrap();
     let listens = || async { Ok(client.get("sys/seal-status").await?) };
     wait_until("the server listens", RUN_WITHIN, Duration::from_millis(50), listens).await.unwrap();
@@ -48,27 +48,29 @@ async fn original(place: &Path, binary: &Path, namespace: Option<&str>) {
     operator.post(&format!("{prefix}sys/mounts/kv"), json!({ "type": "kv" })).await.unwrap();
     operator.post(&format!("{prefix}kv/{SECRET_NAME}"), json!({ "salary": "high" })).await.unwrap();
     operator.post("sys/seal", json!({})).await.unwrap();
-    fs::write(place.join("keys"), key).unwrap();
-    fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600)).unwrap();
+    fs::write(directory.join("keys"), key).unwrap();
+    fs::set_permissions(directory.join("keys"), Permissions::from_mode(0o600)).unwrap();
 }
 
 fn migrate(name: &str, namespace: Option<&str>, exit_code: i32) -> MigrationReport {
-    let place = place(name);
+    let directory = place(name);
     let spec = FROM.parse::<ServerSpec>().unwrap();
     let server = provision(&spec, &ProvisionOptions::from_env().unwrap(), &mut |text| eprintln!("{text}"));
-    Runtime::new().unwrap().block_on(original(&place, &server.unwrap().path, namespace));
-    fs::write(place.join("server.hcl"), FAST).unwrap();
-    let stored = || walk(&place.join("store")).iter().map(|file| fs::read(file).unwrap()).collect::<Vec<_>>();
+    Runtime::new().unwrap().block_on(original(&directory, &server.unwrap().path, namespace));
+    fs::write(directory.join("server.hcl"), FAST).unwrap();
+    let stored =
+        || walk(&directory.join("store")).iter().map(|file| fs::read(file).unwrap()).collect::<Vec<_>>();
     let before = stored();
 
     let mut command = vaultquake();
-    command.current_dir(&place).args(["rehearse", "--migrate", "--snapshot", "store", "--keys", "keys"]);
+    command.current_dir(&directory).args(["rehearse", "--migrate", "--snapshot", "store", "--keys", "keys"]);
     command.args(["--from", FROM, "--to", TO, "--config", "server.hcl", "--out", "sheets"]);
-    let ended = Running::start(&place, &mut command).end(2 * RUN_WITHIN);
+    let ended = Running::start(&directory, &mut command).end(2 * RUN_WITHIN);
     ended.expect_code(exit_code);
     assert!(!ended.all().contains(SECRET_NAME), "the name of a secret was printed");
     assert!(stored() == before, "the original was written");
-    let json = walk(&place.join("sheets")).into_iter().find(|file| file.ends_with(MIGRATION_JSON)).unwrap();
+    let json =
+        walk(&directory.join("sheets")).into_iter().find(|file| file.ends_with(MIGRATION_JSON)).unwrap();
     serde_json::from_slice(&fs::read(json).unwrap()).unwrap()
 }
 

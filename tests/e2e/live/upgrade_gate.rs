@@ -22,8 +22,8 @@ pub fn trials(group: &Group) -> Vec<Trial> {
 }
 
 /// Leaves `prod.snap` and `keys`.
-async fn original(place: &Path, server: &str) -> Result<(), Failed> {
-    let (cluster, access, _, _ports) = one_node(place, server, None).await;
+async fn original(directory: &Path, server: &str) -> Result<(), Failed> {
+    let (cluster, access, _, _ports) = one_node(directory, server, None).await;
     let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&access.root_token);
     operator.post("sys/mounts/kv", json!({ "type": "kv" })).await?;
     operator.post("kv/db", json!({ "a": "b" })).await?;
@@ -33,22 +33,22 @@ async fn original(place: &Path, server: &str) -> Result<(), Failed> {
         operator.post(&format!("sys/policies/acl/{name}"), json!({ "policy": policy })).await?;
         operator.post(&format!("auth/approle/role/{name}"), json!({ "token_policies": name })).await?;
     }
-    fs::write(place.join("prod.snap"), operator.get_bytes("sys/storage/raft/snapshot").await?)?;
+    fs::write(directory.join("prod.snap"), operator.get_bytes("sys/storage/raft/snapshot").await?)?;
     cluster.shut_down().await;
-    fs::write(place.join("keys"), access.unseal_keys.join("\n"))?;
-    Ok(fs::set_permissions(place.join("keys"), Permissions::from_mode(0o600))?)
+    fs::write(directory.join("keys"), access.unseal_keys.join("\n"))?;
+    Ok(fs::set_permissions(directory.join("keys"), Permissions::from_mode(0o600))?)
 }
 
 /// Without `to`, both sides are the same Vault, so requests are compared and no node is replaced.
 fn rehearse(name: &str, vault: &Path, to: Option<&str>, exit_code: i32) -> Result<RehearsalReport, Failed> {
-    let place = place(name);
+    let directory = place(name);
     let from = format!("vault={}", vault.display());
-    Runtime::new()?.block_on(original(&place, &from))?;
+    Runtime::new()?.block_on(original(&directory, &from))?;
     let mut command = vaultquake();
-    command.current_dir(&place).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys"]);
+    command.current_dir(&directory).args(["rehearse", "--snapshot", "prod.snap", "--keys", "keys"]);
     command.args(["--from", &from, "--to", to.unwrap_or(&from), "--out", "out"]);
-    Running::start(&place, &mut command).end(2 * RUN_WITHIN).expect_code(exit_code);
-    Ok(serde_json::from_slice(&fs::read(find_runs(&place)[0].root().join("copy.json"))?)?)
+    Running::start(&directory, &mut command).end(2 * RUN_WITHIN).expect_code(exit_code);
+    Ok(serde_json::from_slice(&fs::read(find_runs(&directory)[0].root().join("copy.json"))?)?)
 }
 
 fn go(vault: &Path) -> Result<(), Failed> {

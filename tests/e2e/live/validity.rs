@@ -51,16 +51,16 @@ pub fn too_few_operations() {
 }
 
 pub fn an_aborted_run_does_not_stop_the_next() {
-    let place = place("aborted");
+    let directory = place("aborted");
     let aborted = runs::long_kill().replace("name: live", "name: aborted") + "abort_when: { outage: 1s }\n";
-    fs::create_dir(place.join("scenarios")).unwrap();
-    fs::write(place.join("scenarios/a.yaml"), aborted).unwrap();
-    fs::write(place.join("scenarios/b.yaml"), runs::FAST_STEADY).unwrap();
+    fs::create_dir(directory.join("scenarios")).unwrap();
+    fs::write(directory.join("scenarios/a.yaml"), aborted).unwrap();
+    fs::write(directory.join("scenarios/b.yaml"), runs::FAST_STEADY).unwrap();
     let mut command = vaultquake();
-    command.arg("run").arg(place.join("scenarios")).arg("--out").arg(place.join("out"));
-    let run = finish(Running::start(&place, &mut command));
+    command.arg("run").arg(directory.join("scenarios")).arg("--out").arg(directory.join("out"));
+    let run = finish(Running::start(&directory, &mut command));
     run.ended.expect_code(2);
-    let results: Vec<_> = find_runs(&place).iter().map(result).collect();
+    let results: Vec<_> = find_runs(&directory).iter().map(result).collect();
     assert_eq!(results.len(), 2, "{}", run.ended.all());
     assert_eq!((results[0].scenario.as_str(), results[0].verdict), ("aborted", Verdict::Inconclusive));
     assert!(results[0].reasons.iter().any(|reason| reason.contains("no write was acknowledged for 1s")));

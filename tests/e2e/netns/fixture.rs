@@ -109,15 +109,15 @@ impl Testbed {
     /// Adds a node to the bridge. It replaces a node of the same name, as when a node restarts.
     fn place(&mut self, name: &'static str, last: u8) -> Result<(), Failed> {
         self.places.remove(name);
-        let place = Place::new(IpAddr::from([10, 213, 7, last]))?;
+        let namespace = Place::new(IpAddr::from([10, 213, 7, last]))?;
         let Self { hub, .. } = self;
-        let pid = place.pid();
+        let pid = namespace.pid();
         hub.run(&format!("ip link add v{pid} type veth peer name eth0 netns {pid}"))?;
         hub.run(&format!("ip link set v{pid} master br0 up"))?;
-        place.run("ip link set lo up")?;
-        place.run(&format!("ip addr add {}/24 dev eth0", place.address))?;
-        place.run("ip link set eth0 up")?;
-        self.places.insert(name, place);
+        namespace.run("ip link set lo up")?;
+        namespace.run(&format!("ip addr add {}/24 dev eth0", namespace.address))?;
+        namespace.run("ip link set eth0 up")?;
+        self.places.insert(name, namespace);
         Ok(())
     }
 

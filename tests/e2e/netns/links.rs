@@ -33,8 +33,8 @@ pub fn on_runtime<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap().block_on(work)
 }
 
-fn listen(place: &Place) -> TcpListener {
-    place.inside(|| TcpListener::bind((place.address, PORT)).unwrap())
+fn listen(namespace: &Place) -> TcpListener {
+    namespace.inside(|| TcpListener::bind((namespace.address, PORT)).unwrap())
 }
 
 fn connect(from: &Place, to: &Place) -> io::Result<TcpStream> {

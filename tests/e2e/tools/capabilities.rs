@@ -24,15 +24,15 @@ pub fn marked_program() -> Result<TempDir, Unmet> {
 
 pub fn is_copied_once(folder: &Path) {
     let is_marked = |path: &Path| getxattr(path, ATTRIBUTE, &mut [0; 64]).is_ok();
-    let own = folder.join("vault");
+    let copy = folder.join("vault");
     let cache = folder.join("cache");
-    let spec = format!("vault={}", own.display()).parse().unwrap();
+    let spec = format!("vault={}", copy.display()).parse().unwrap();
     let options = ProvisionOptions { cache: cache.clone(), ..ProvisionOptions::from_env().unwrap() };
     let mut copies = 0;
     let mut count = |line: &str| copies += usize::from(line.contains("has file capabilities"));
     let first = provision(&spec, &options, &mut count).unwrap();
-    assert!(first.path.starts_with(&cache) && !is_marked(&first.path) && is_marked(&own));
-    assert_eq!(sha256_of(&first.path).unwrap(), sha256_of(&own).unwrap());
+    assert!(first.path.starts_with(&cache) && !is_marked(&first.path) && is_marked(&copy));
+    assert_eq!(sha256_of(&first.path).unwrap(), sha256_of(&copy).unwrap());
     assert_eq!(fs::metadata(&first.path).unwrap().permissions().mode() & 0o777, 0o755);
     assert_eq!(provision(&spec, &options, &mut count).unwrap(), first);
     assert_eq!(copies, 1);

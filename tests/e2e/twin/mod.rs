@@ -114,9 +114,9 @@ fn killed() -> Result<(), Failed> {
 fn kept_by_up() -> Result<(), Failed> {
     let team = Team::new("up", "raft", "transit");
     team.add_haproxy(QUICK_CHECKS);
-    let command = |words: &[&str]| {
+    let command = |arguments: &[&str]| {
         let mut command = vaultquake();
-        command.args(words).env("XDG_STATE_HOME", &team.place).current_dir(&team.place);
+        command.args(arguments).env("XDG_STATE_HOME", &team.place).current_dir(&team.place);
         Running::start(&team.place, &mut command).end(RUN_WITHIN)
     };
     let up = command(&["up", "--like", "infra", "--detach"]);

@@ -91,9 +91,9 @@ impl Team {
         (original, runtime)
     }
 
-    pub fn start(&self, words: &[&str]) -> Running {
+    pub fn start(&self, arguments: &[&str]) -> Running {
         let mut command = vaultquake();
-        command.args(words).args(["--like", "infra", "--out"]).arg(self.place.join("out"));
+        command.args(arguments).args(["--like", "infra", "--out"]).arg(self.place.join("out"));
         Running::start(&self.place, command.current_dir(&self.place))
     }
 }

@@ -108,9 +108,9 @@ pub fn broken_new_files() -> Result<(), Failed> {
     assert!(sheet.copy.headline.contains("tls_min_version"), "{page}");
     assert!(sheet.plan.ok_or("no plan")?.instructions.steps.is_empty(), "{page}");
 
-    let command = |words: &[&str], variables: &[(&str, &str)]| {
+    let command = |arguments: &[&str], variables: &[(&str, &str)]| {
         let mut command = vaultquake();
-        command.args(words).envs(variables.iter().copied()).env("XDG_STATE_HOME", &team.place);
+        command.args(arguments).envs(variables.iter().copied()).env("XDG_STATE_HOME", &team.place);
         Running::start(&team.place, &mut command).end(RUN_WITHIN)
     };
     let up = command(&["up", "--detach", "--performance-multiplier", "1", "--server", FROM], &[]).all();
@@ -129,12 +129,15 @@ pub fn broken_new_files() -> Result<(), Failed> {
 }
 
 pub fn drained_restart(handling: &str, has_errors: bool) -> Result<(), Failed> {
-    let place = place(&format!("restart-{handling}"));
+    let directory = place(&format!("restart-{handling}"));
     let scenario = include_str!("../../../examples/drained-restart.yaml");
-    fs::write(place.join("s.yaml"), scenario.replace("balancer: drain", &format!("balancer: {handling}")))?;
+    fs::write(
+        directory.join("s.yaml"),
+        scenario.replace("balancer: drain", &format!("balancer: {handling}")),
+    )?;
     let run = finish(Running::start(
-        &place,
-        vaultquake().current_dir(&place).args(["run", "s.yaml", "--out", "out"]),
+        &directory,
+        vaultquake().current_dir(&directory).args(["run", "s.yaml", "--out", "out"]),
     ));
     let errors = result(&run.folder).objectives.into_iter().find(|row| row.id == "write.errors");
     assert_eq!(

@@ -20,7 +20,7 @@ pub async fn other_tenants_secret(asked: Asked, ctx: Arc<State>) -> Answer {
     ctx.keep(&format!("secret of tenant {tenant}"), &response);
     match ctx.kept(&format!("secret of tenant {}", 1 - tenant)) {
         Some(other) if is_standbys(&asked, &ctx) => {
-            Some(changed(&response, |own| own["data"]["data"] = body(&other)["data"]["data"].take()))
+            Some(changed(&response, |json| json["data"]["data"] = body(&other)["data"]["data"].take()))
         }
         _ => Some(response),
     }
@@ -36,7 +36,7 @@ pub async fn old_value_as_new(asked: Asked, ctx: Arc<State>) -> Answer {
         ctx.keep(&asked.path, &response);
         return Some(response);
     };
-    Some(changed(&response, |own| own["data"]["data"] = body(&first)["data"]["data"].take()))
+    Some(changed(&response, |json| json["data"]["data"] = body(&first)["data"]["data"].take()))
 }
 
 pub async fn secret_missing(asked: Asked, ctx: Arc<State>) -> Answer {

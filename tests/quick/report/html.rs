@@ -209,14 +209,14 @@ fn a_budget_that_nothing_burned_is_not_kept_where_availability_was_missed() {
 fn a_run_without_data_says_so() {
     let (result, picture) = fixtures::aborted();
     let page = report::html(&result, &picture);
-    for words in [
+    for expected in [
         "INCONCLUSIVE",
         "interrupted by SIGINT",
         "nothing was measured",
         "Nothing was judged",
         "There is no timeline",
     ] {
-        assert!(page.contains(words), "the page lacks: {words}");
+        assert!(page.contains(expected), "the page lacks: {expected}");
     }
     assert!(!page.contains(">PASS<"));
 }
@@ -325,7 +325,7 @@ fn figures_that_are_not_numbers_break_nothing() {
 fn operations_that_fit_no_order_are_drawn_with_words() {
     let (result, picture) = fixtures::stale_read();
     let page = report::html(&result, &picture);
-    for words in [
+    for expected in [
         "kv2.write by n1: stored version 5",
         "kv2.write by n1: never answered",
         "kv2.cas on version 4 by n1: rejected, another version was there",
@@ -333,7 +333,7 @@ fn operations_that_fit_no_order_are_drawn_with_words() {
         "milliseconds since 27.19 s",
     ] {
         // In the wide drawing and the narrow one, as a label and in the description.
-        assert!(page.matches(words).count() >= 2, "{words} is not drawn");
+        assert!(page.matches(expected).count() >= 2, "{expected} is not drawn");
     }
     let (without, picture) = fixtures::lost_writes();
     assert!(!report::html(&without, &picture).contains("Requests that fit no order"));

@@ -23,10 +23,10 @@ fn run(scenario: &str, verdict: Option<Verdict>, said: &str) -> SuiteRun {
 }
 
 fn night() -> SuiteReport {
-    let left = |scenario: &str, reason, why: &str| LeftOut {
+    let left = |scenario: &str, reason, cause: &str| LeftOut {
         item: item(scenario, SuiteBackend::Docker),
         reason,
-        why: why.into(),
+        why: cause.into(),
     };
     let mut upgraded =
         run("rolling", Some(Verdict::Pass), "OpenBao 2.7.1, upgraded to 2.7.2: writes stopped for 0.3 s.");
@@ -180,11 +180,11 @@ fn the_headline_of_a_night_without_news_has_open_promises_and_a_missing_history(
         let text = report::shards_markdown(&night(), &report::Shards::default(), Some(slo));
         text.lines().next().unwrap().to_owned()
     };
-    let own = headline(&passed_slo());
+    let passed = headline(&passed_slo());
     let borrowed = headline(&SloReport { are_promises_own: false, earlier_nights: 1, ..passed_slo() });
-    assert!(own.contains("NO NEWS") && borrowed.contains("1 promise missed (failover.rto)"), "{borrowed}");
-    for words in ["undecided (read.p99)", "not tested (upgrade.rolling)", "no earlier night"] {
-        assert!(own.contains(words) && !borrowed.contains(words), "{own}\n{borrowed}");
+    assert!(passed.contains("NO NEWS") && borrowed.contains("1 promise missed (failover.rto)"), "{borrowed}");
+    for expected in ["undecided (read.p99)", "not tested (upgrade.rolling)", "no earlier night"] {
+        assert!(passed.contains(expected) && !borrowed.contains(expected), "{passed}\n{borrowed}");
     }
 }
 
@@ -202,8 +202,8 @@ fn every_format_has_the_known_bugs_of_the_server_and_the_excuses() {
         report::shards_terminal(&night(), &shards, Some(&slo), false),
         report::shards_index(&[], &[], Some(&night()), &shards, Some(&slo)),
     ] {
-        for words in ["Known bug of the server", "standby-forgets", "What was excused", "known-finding"] {
-            assert!(text.contains(words), "{words}: {text}");
+        for expected in ["Known bug of the server", "standby-forgets", "What was excused", "known-finding"] {
+            assert!(text.contains(expected), "{expected}: {text}");
         }
     }
 }

@@ -319,14 +319,14 @@ fn the_headline_names_what_a_pass_leaves_out() {
     let changes = Vec::new();
     result.rehearsal = Some(Rehearsal { go: true, snapshot: None, steps, compared: None, changes });
     let text = report::terminal(&result, false).split_whitespace().collect::<Vec<_>>().join(" ");
-    for words in [
+    for expected in [
         "a violation of isolation (not part of the verdict)",
         "transit.encrypt stopped for 40",
         "and 1,200 more could not be checked",
         "rehearsal: GO, but isolation violated;",
         "no-leak; no step replaced the leader",
     ] {
-        assert!(text.contains(words), "{words}: {text}");
+        assert!(text.contains(expected), "{expected}: {text}");
     }
 }
 

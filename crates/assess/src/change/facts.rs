@@ -1,15 +1,15 @@
 //! What a change does to the facts that no drill measures.
 
-use super::lines::{ChangedLine, Line};
+use super::lines::{ChangedLine, ConfigLine};
 use crate::assessment::Risk;
 use vaultquake_input::Hcl;
-use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring, Place};
+use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring, SourceLocation};
 
 const SCHEDULE_KEYS: [&str; 6] = ["schedule", "oncalendar", "onunit", "interval", "hour", "minute"];
 
 /// Files that are silent about a backup leave it unknown. Here they had one, and a file of it is gone.
 pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
-    let (Fact::Read(Backup::Every(interval), place), Fact::Unknown) =
+    let (Fact::Read(Backup::Every(interval), index), Fact::Unknown) =
         (old.backup_of_jobs(), new.backup_of_jobs())
     else {
         return None;
@@ -20,14 +20,14 @@ pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
     let advice = "Keep it. If something else makes the backups now, give --accept `code: no-backup`.";
     let is_stated = |side: &Deployment| matches!(side.facts.backup, Fact::Stated(..));
     if files(new) < files(old) && (is_stated(old) || !is_stated(new)) {
-        Some(Risk::new(Code::NoBackup, Harm::LosesData, what).at([place]).advising(advice))
+        Some(Risk::new(Code::NoBackup, Harm::LosesData, what).at([index]).advising(advice))
     } else {
         None
     }
 }
 
 /// The facts that may have got worse, each with a sentence.
-pub fn not_compared(old: &Deployment, new: &Deployment) -> Vec<(Place, String)> {
+pub fn not_compared(old: &Deployment, new: &Deployment) -> Vec<(SourceLocation, String)> {
     let before = &old.facts;
     let after = &new.facts;
     let mut found = Vec::new();
@@ -40,26 +40,26 @@ pub fn not_compared(old: &Deployment, new: &Deployment) -> Vec<(Place, String)> 
         && new.promises.rpo.is_none_or(|rpo| *is > rpo)
     {
         let done = format!("The backup runs every {is} instead of every {was}, and no `rpo` allows that.");
-        found.push((backups[1].place(), done));
+        found.push((backups[1].location(), done));
     }
     if let (Some(Monitoring::PagesAfter(was)), Some(Monitoring::PagesAfter(is))) =
         (before.monitoring.value(), after.monitoring.value())
         && is > was
     {
-        found.push((after.monitoring.place(), format!("An outage pages after {is} instead of {was}.")));
+        found.push((after.monitoring.location(), format!("An outage pages after {is} instead of {was}.")));
     }
     if before.version.known().zip(after.version.known()).is_some_and(|(was, is)| was != is) {
         let done =
             "The version changes, but both sides ran on one server. `vaultquake rehearse` tries an upgrade.";
-        found.push((after.version.place(), done.to_owned()));
+        found.push((after.version.location(), done.to_owned()));
     }
-    found.into_iter().map(|(place, done)| (place.unwrap_or(&new.place).clone(), done)).collect()
+    found.into_iter().map(|(location, done)| (location.unwrap_or(&new.location).clone(), done)).collect()
 }
 
 /// Whether the backup's interval was read from this line, and nothing else changed in it.
-pub fn only_schedules_backup(pair: &ChangedLine, place: &Place, deployment: &Deployment) -> bool {
+pub fn only_schedules_backup(pair: &ChangedLine, location: &SourceLocation, deployment: &Deployment) -> bool {
     let [Some(old), Some(new)] = pair else { return false };
-    after_schedule(old) == after_schedule(new) && deployment.backup_of_jobs().place() == Some(place)
+    after_schedule(old) == after_schedule(new) && deployment.backup_of_jobs().location() == Some(location)
 }
 
 /// Whether only one time changed: old files are kept for longer, or an Agent's interval moves towards that of
@@ -71,8 +71,8 @@ pub fn is_more_cautious(pair: &ChangedLine) -> bool {
     else {
         return false;
     };
-    let age = |line: &Line| line.words.get(index)?.strip_prefix('+')?.parse::<u32>().ok();
-    let interval = |line: &Line| Hcl::Scalar(line.words.get(index)?.trim_matches('"').into()).seconds();
+    let age = |line: &ConfigLine| line.words.get(index)?.strip_prefix('+')?.parse::<u32>().ok();
+    let interval = |line: &ConfigLine| Hcl::Scalar(line.words.get(index)?.trim_matches('"').into()).seconds();
     if matches!(&*new.words[index - 1], "-mtime" | "-mmin") {
         return age(old).zip(age(new)).is_some_and(|(was, is)| is > was);
     }
@@ -80,7 +80,7 @@ pub fn is_more_cautious(pair: &ChangedLine) -> bool {
         && interval(old).zip(interval(new)).is_some_and(|(was, is)| (1.0..was).contains(&is))
 }
 
-fn after_schedule(line: &Line) -> &[String] {
+fn after_schedule(line: &ConfigLine) -> &[String] {
     let fields = match line.words[0].chars().next() {
         Some('@') => 1,
         Some('*' | '0'..='9') => 5,

@@ -5,7 +5,7 @@ use std::path::Path;
 use vaultquake_input::client_path::is_in;
 
 #[derive(Clone, Debug)]
-pub struct Line {
+pub struct ConfigLine {
     pub number: usize,
     pub text: String,
     /// Never empty.
@@ -14,13 +14,13 @@ pub struct Line {
     pub parents: Vec<String>,
 }
 
-impl PartialEq for Line {
+impl PartialEq for ConfigLine {
     fn eq(&self, other: &Self) -> bool {
         (&self.words, &self.parents) == (&other.words, &other.parents)
     }
 }
 
-impl Line {
+impl ConfigLine {
     /// The name of what it sets, in lower case.
     pub fn key(&self) -> String {
         let start = self.text.trim_start_matches([' ', '\t', '-', '"']);
@@ -29,10 +29,10 @@ impl Line {
 }
 
 /// A line before and after the change. It lacks one side if it was added or removed.
-pub type ChangedLine = [Option<Line>; 2];
+pub type ChangedLine = [Option<ConfigLine>; 2];
 
 /// The name of the file tells its syntax.
-pub fn significant(path: &Path, text: &str) -> Vec<Line> {
+pub fn significant(path: &Path, text: &str) -> Vec<ConfigLine> {
     let name = path.file_name().unwrap_or_default().to_string_lossy();
     let is_of = |endings| name.split('.').skip(1).any(|ending| is_in(endings, ending));
     let is_yaml = is_of("yaml yml rules");
@@ -57,7 +57,7 @@ pub fn significant(path: &Path, text: &str) -> Vec<Line> {
         if words.is_empty() {
             continue;
         }
-        let mut line = Line { number, text: text.to_owned(), words, parents: Vec::new() };
+        let mut line = ConfigLine { number, text: text.to_owned(), words, parents: Vec::new() };
         if is_yaml {
             let indent = text.len() - text.trim_start_matches([' ', '-']).len();
             open.retain(|(outer, _)| *outer < indent);
@@ -87,7 +87,7 @@ fn words(line: &str, punctuation: &str) -> Vec<String> {
     words.into_iter().chain([word]).filter(|word| !word.trim().is_empty()).collect()
 }
 
-pub fn changed(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
+pub fn changed(old: &[ConfigLine], new: &[ConfigLine]) -> Vec<ChangedLine> {
     let [before, after] =
         [old, new].map(|lines| lines.iter().map(|line| (&line.words, &line.parents)).collect::<Vec<_>>());
     let hunks = capture_diff_slices(Algorithm::Myers, &before, &after);
@@ -96,7 +96,7 @@ pub fn changed(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
 }
 
 /// Finds out which of the new lines took the place of which old one.
-fn paired(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
+fn paired(old: &[ConfigLine], new: &[ConfigLine]) -> Vec<ChangedLine> {
     if is_rewrapped(old, new) {
         return Vec::new();
     }
@@ -113,8 +113,8 @@ fn paired(old: &[Line], new: &[Line]) -> Vec<ChangedLine> {
 }
 
 /// Whether only such line breaks differ as end no statement: behind a backslash, or at a bracket or a comma.
-fn is_rewrapped(old: &[Line], new: &[Line]) -> bool {
-    let flow = |lines: &[Line]| {
+fn is_rewrapped(old: &[ConfigLine], new: &[ConfigLine]) -> bool {
+    let flow = |lines: &[ConfigLine]| {
         let text = lines.iter().map(|line| line.words.join(" ")).collect::<Vec<_>>().join("\n");
         let breaks = [" \\\n", "{\n", "[\n", ",\n", "\n}", "\n]"];
         breaks.iter().fold(text, |text, at| text.replace(at, &at.replace("\\\n", "").replace('\n', " ")))

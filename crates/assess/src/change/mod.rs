@@ -63,7 +63,7 @@ pub fn judge_change(
     gone_risks.retain(|risk| risk.accepted.is_none());
     let comparisons = comparisons.unwrap_or_default();
     let sentence = |comparison: &Comparison| {
-        format!("After {}, {}.", describe(comparison.event).subject, comparison.in_words())
+        format!("After {}, {}.", describe(comparison.event).subject, comparison.describe())
     };
 
     let unclear = comparisons
@@ -88,16 +88,16 @@ pub fn judge_change(
                 format!(
                     "{} was not compared, because it did not run with the {which} files: {}.",
                     describe(drill.event).title,
-                    drill.why
+                    drill.reason
                 )
             }));
         }
     }
-    undecided.extend(violations::doubts(&new.variant.violations, new.risks));
+    undecided.extend(violations::uncertainties_of(&new.variant.violations, new.risks));
     undecided.extend(new.variant.plan.gaps.iter().cloned());
     let old_files = &old.variant.deployment;
     let new_files = &new.variant.deployment;
-    undecided.extend(new_questions.iter().map(Risk::in_words));
+    undecided.extend(new_questions.iter().map(Risk::describe));
     let rows = old_files.facts.sheet().into_iter().zip(new_files.facts.sheet());
     undecided.extend(rows.filter(|(old, new)| old.question.is_none() || old.value != new.value).filter_map(
         |(_, new)| {
@@ -105,13 +105,17 @@ pub fn judge_change(
         },
     ));
     undecided.extend(changes_not_understood(&old_files.not_understood, &new_files.not_understood));
-    if let Rollout::Undecided(why) = rollout::judge(old.variant, new.variant) {
-        undecided.push(why);
+    if let Rollout::Undecided(reason) = rollout::judge(old.variant, new.variant) {
+        undecided.push(reason);
     }
     undecided.extend(
-        new_files.unread.iter().map(|file| format!("{} was not compared: {}", file.path.display(), file.why)),
+        new_files
+            .unread
+            .iter()
+            .map(|file| format!("{} was not compared: {}", file.path.display(), file.reason)),
     );
-    let named: Vec<_> = untested.iter().flat_map(|entry| &entry.places).map(|place| &place.file).collect();
+    let named: Vec<_> =
+        untested.iter().flat_map(|entry| &entry.locations).map(|location| &location.file).collect();
     let unnamed = old_files.files.iter().filter(|file| !named.contains(&&file.path));
     let mut lost_kinds: Vec<_> = unnamed.map(|file| file.taken_for).collect();
     lost_kinds.retain(|kind| !new_files.files.iter().any(|file| file.taken_for == *kind));
@@ -126,7 +130,8 @@ pub fn judge_change(
     observations.extend(new_risks.iter().map(|risk| Observation::new(&risk.id, risk.outcome())));
     let worse = comparisons.iter().filter(|comparison| comparison.outcome == Outcome::Worse);
     observations.extend(worse.map(|it| Observation::new(it.event.name(), CheckOutcome::Missed)));
-    observations.extend(undecided.iter().map(|doubt| Observation::new(doubt, CheckOutcome::Undecided)));
+    observations
+        .extend(undecided.iter().map(|uncertainty| Observation::new(uncertainty, CheckOutcome::Undecided)));
     observations.extend(untested.iter().filter_map(Difference::acceptance));
     observations.extend(new.variant.violations.excused());
     let decision = decide(&observations);

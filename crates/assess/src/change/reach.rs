@@ -8,16 +8,16 @@
 //!   such.
 
 use super::facts;
-use super::lines::{ChangedLine, Line, changed, significant};
+use super::lines::{ChangedLine, ConfigLine, changed, significant};
 use crate::assessment::Difference;
 use crate::differences;
-use crate::plan::{GivenFile, Owner, Plan, Setting};
+use crate::plan::{DrillSetting, GivenFile, Owner, Plan};
 use crate::variant::Variant;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use vaultquake_driver::accept_file::AcceptedFinding;
 use vaultquake_input::client_path::is_in;
-use vaultquake_intake::{Code, Deployment, Edit, FileRole, Place, TakenFile};
+use vaultquake_intake::{Code, Deployment, Edit, FileRole, SourceLocation, TakenFile};
 use vaultquake_model::FileDifference;
 
 /// Each reads all files again. Further lines count as not tested.
@@ -28,7 +28,7 @@ pub struct Reach<'r> {
     pub variants: [&'r Variant; 2],
     /// The paths from which the variants were read.
     pub paths: [&'r [PathBuf]; 2],
-    pub setting: &'r Setting,
+    pub setting: &'r DrillSetting,
     pub accepted: &'r [AcceptedFinding],
 }
 
@@ -39,19 +39,19 @@ impl Reach<'_> {
         let mut touched = BTreeSet::new();
         let replaced = self.in_files_of_programs(&mut touched).into_iter();
         let only_read = self.in_other_files(&touched).into_iter();
-        let lines = (replaced.map(|place| {
-            (place, "What changed here was made up, replaced or left out in the drills.".into())
+        let lines = (replaced.map(|location| {
+            (location, "What changed here was made up, replaced or left out in the drills.".into())
         }))
-        .chain(only_read.map(|place| (place, "What changed here reached no drill.".into())))
+        .chain(only_read.map(|location| (location, "What changed here reached no drill.".into())))
         .chain(facts::not_compared(old, new));
-        let entries = lines.map(|(place, done): (Place, String)| {
+        let entries = lines.map(|(index, done): (SourceLocation, String)| {
             let found = Difference::new(FileDifference::decisive(done, "its effect"));
-            let mut entry = Difference { code: Code::UntestedChange, ..found.at([place]) };
+            let mut entry = Difference { code: Code::UntestedChange, ..found.at([index]) };
             entry.accept(self.accepted);
             entry
         });
         let mut untested = differences::merged_by(entries.collect(), |one, other| {
-            (&one.done, &one.places[0].file) == (&other.done, &other.places[0].file)
+            (&one.done, &one.locations[0].file) == (&other.done, &other.locations[0].file)
         });
         if both_ran {
             untested.extend(self.uneven_differences(&touched));
@@ -61,14 +61,14 @@ impl Reach<'_> {
 
     /// The differences that can change a result, and that only one side has or that concern a changed file as
     /// a whole.
-    fn uneven_differences(&self, touched: &BTreeSet<Place>) -> Vec<Difference> {
+    fn uneven_differences(&self, touched: &BTreeSet<SourceLocation>) -> Vec<Difference> {
         let [old, new] = self.variants.map(|variant| differences::list(variant, self.accepted));
         let lacks = |list: &[Difference], difference: &Difference| {
             list.iter().all(|other| other.done != difference.done)
         };
         let is_touched = |difference: &Difference| {
             difference
-                .places
+                .locations
                 .iter()
                 .any(|at| at.lines.is_empty() && touched.iter().any(|line| line.file == at.file))
         };
@@ -78,7 +78,7 @@ impl Reach<'_> {
     }
 
     /// Adds every changed line to `touched`.
-    fn in_files_of_programs(&self, touched: &mut BTreeSet<Place>) -> Vec<Place> {
+    fn in_files_of_programs(&self, touched: &mut BTreeSet<SourceLocation>) -> Vec<SourceLocation> {
         let all = self
             .variants
             .iter()
@@ -91,8 +91,8 @@ impl Reach<'_> {
             let [old, new] = texts.map(|text| significant(name, &text));
             for pair in changed(&old, &new) {
                 let sides = [0, 1].map(|side| files[side].zip(pair[side].as_ref()));
-                let places = sides.iter().flatten().map(|(file, line)| file.source.place(line.number));
-                touched.extend(places.clone());
+                let locations = sides.iter().flatten().map(|(file, line)| file.source.location(line.number));
+                touched.extend(locations.clone());
                 let [before, after] = [0, 1].map(|side| {
                     sides[side]
                         .map(|(file, line)| withheld(line, file, self.variants[side]))
@@ -100,7 +100,7 @@ impl Reach<'_> {
                 });
                 let is_of_server = files.iter().flatten().any(|file| file.owner == Owner::Server);
                 if (before != after || !is_of_server && moves_a_path(&pair, &old)) && !needs_no_drill(&pair) {
-                    found.extend(places.rev().take(1));
+                    found.extend(locations.rev().take(1));
                 }
             }
         }
@@ -108,7 +108,7 @@ impl Reach<'_> {
     }
 
     /// `judged` are the changed lines that belong to the file of a program.
-    fn in_other_files(&self, judged: &BTreeSet<Place>) -> Vec<Place> {
+    fn in_other_files(&self, judged: &BTreeSet<SourceLocation>) -> Vec<SourceLocation> {
         let deployments = self.variants.map(|variant| &variant.deployment);
         let plans = deployments.map(|deployment| Plan::new(deployment, self.setting));
         let mut trials = 0..if plans[0].has_same_files(&plans[1]) { 0 } else { TRIALS_MAX };
@@ -117,21 +117,21 @@ impl Reach<'_> {
             let [old, new] =
                 [0, 1].map(|side| files[side].map(|file| read(file, &plans[side])).unwrap_or_default());
             for pair in changed(&old, &without_further_alerts(new, &old)) {
-                let places = [0, 1].map(|side| {
-                    Some(Place { file: files[side]?.to_owned(), line: pair[side].as_ref()?.number })
+                let locations = [0, 1].map(|side| {
+                    Some(SourceLocation { file: files[side]?.to_owned(), line: pair[side].as_ref()?.number })
                 });
-                let side = usize::from(places[1].is_some());
-                let Some(place) = places[side].clone() else { continue };
+                let side = usize::from(locations[1].is_some());
+                let Some(location) = locations[side].clone() else { continue };
                 let inserted: Vec<_> = pair[1 - side].iter().map(|line| line.text.clone()).collect();
-                let undoing = Edit { file: place.file.clone(), line: place.line, removed: 1, inserted };
-                let is_settled = judged.contains(&place)
+                let undoing = Edit { file: location.file.clone(), line: location.line, removed: 1, inserted };
+                let is_settled = judged.contains(&location)
                     || needs_no_drill(&pair)
-                    || facts::only_schedules_backup(&pair, &place, deployments[side])
-                    || !is_doubted(&place, &plans[side])
-                        && (is_timeout_of_unit(&pair, &place, deployments[side])
+                    || facts::only_schedules_backup(&pair, &location, deployments[side])
+                    || !is_doubted(&location, &plans[side])
+                        && (is_timeout_of_unit(&pair, &location, deployments[side])
                             || trials.next().is_some() && self.changes_drills(side, undoing, &plans[side]));
                 if !is_settled {
-                    found.push(place);
+                    found.push(location);
                 }
             }
         }
@@ -139,19 +139,19 @@ impl Reach<'_> {
     }
 
     fn changes_drills(&self, side: usize, edit: Edit, plan: &Plan) -> bool {
-        let own = &self.variants[side].deployment;
-        crate::inputs::read(self.paths[side], Some(&own.name), &[edit]).is_ok_and(|(mut edited, _)| {
+        let deployment = &self.variants[side].deployment;
+        crate::inputs::read(self.paths[side], Some(&deployment.name), &[edit]).is_ok_and(|(mut edited, _)| {
             // `--server` may have overruled them.
-            edited.facts.product = own.facts.product.clone();
-            edited.facts.version = own.facts.version.clone();
+            edited.facts.product = deployment.facts.product.clone();
+            edited.facts.version = deployment.facts.version.clone();
             !Plan::new(&edited, self.setting).has_same_files(plan)
         })
     }
 }
 
 /// The sandbox creates the files and secrets that a line names, so no drill shows whether another one exists.
-fn moves_a_path(pair: &ChangedLine, old: &[Line]) -> bool {
-    fn paths(line: &Line) -> impl Iterator<Item = &str> {
+fn moves_a_path(pair: &ChangedLine, old: &[ConfigLine]) -> bool {
+    fn paths(line: &ConfigLine) -> impl Iterator<Item = &str> {
         let words = line.text.split(|c: char| c.is_whitespace() || "\"'\\=;".contains(c));
         words.filter(|word| word.contains('/') && !word.starts_with("/v1/") && !word.contains("://"))
     }
@@ -161,22 +161,22 @@ fn moves_a_path(pair: &ChangedLine, old: &[Line]) -> bool {
 }
 
 /// Whether the drills follow this line only in part.
-fn is_doubted(place: &Place, plan: &Plan) -> bool {
+fn is_doubted(location: &SourceLocation, plan: &Plan) -> bool {
     plan.differences.iter().any(|found| {
         found.can_change_result
-            && found.file.as_ref() == Some(&place.file)
-            && found.lines.contains(&place.line)
+            && found.file.as_ref() == Some(&location.file)
+            && found.lines.contains(&location.line)
     })
 }
 
 /// The reader of the unit doubts one that is short enough to matter.
-fn is_timeout_of_unit(pair: &ChangedLine, place: &Place, deployment: &Deployment) -> bool {
-    deployment.files.contains(&TakenFile { path: place.file.clone(), taken_for: FileRole::ServerUnit })
+fn is_timeout_of_unit(pair: &ChangedLine, location: &SourceLocation, deployment: &Deployment) -> bool {
+    deployment.files.contains(&TakenFile { path: location.file.clone(), taken_for: FileRole::ServerUnit })
         && pair.iter().flatten().all(|line| is_in("timeoutsec timeoutstartsec timeoutstopsec", &line.key()))
 }
 
 /// The part of a line that its program did not get.
-fn withheld(line: &Line, file: &GivenFile, variant: &Variant) -> String {
+fn withheld(line: &ConfigLine, file: &GivenFile, variant: &Variant) -> String {
     let is_left_out = variant.differences.lock().unwrap().iter().any(|found| {
         found.lines.contains(&line.number)
             && found.file.as_ref().is_some_and(|path| path.ends_with(&file.name))
@@ -212,8 +212,8 @@ fn only_describes(pair: &ChangedLine) -> bool {
 }
 
 /// A further alert can only page more. It may replace an old one, unless those are all still there.
-fn without_further_alerts(mut new: Vec<Line>, old: &[Line]) -> Vec<Line> {
-    let begins_alert = |line: &Line| line.words[0] == "-" && line.key() == "alert";
+fn without_further_alerts(mut new: Vec<ConfigLine>, old: &[ConfigLine]) -> Vec<ConfigLine> {
+    let begins_alert = |line: &ConfigLine| line.words[0] == "-" && line.key() == "alert";
     if old.iter().all(|line| !begins_alert(line) || new.contains(line)) {
         let mut further_depth = None;
         new.retain(|line| {
@@ -229,7 +229,7 @@ fn without_further_alerts(mut new: Vec<Line>, old: &[Line]) -> Vec<Line> {
 }
 
 /// No lines if a program gets the whole file.
-fn read(path: &Path, plan: &Plan) -> Vec<Line> {
+fn read(path: &Path, plan: &Plan) -> Vec<ConfigLine> {
     let bytes = std::fs::read(path).unwrap_or_default();
     let text = vaultquake_input::decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into());
     let is_whole = |file: &GivenFile| file.source.file == path && file.source.text.lines().eq(text.lines());
@@ -257,10 +257,10 @@ fn paired_files(deployments: [&Deployment; 2]) -> Vec<[Option<&Path>; 2]> {
     pairs.extend(new.iter().map(|file| [None, Some(file.path.as_path())]));
     let mut used = BTreeSet::new();
     pairs.retain(|pair| {
-        let own: BTreeSet<_> = [0, 1].into_iter().filter_map(|side| Some((side, pair[side]?))).collect();
-        let is_free = used.is_disjoint(&own);
+        let members: BTreeSet<_> = [0, 1].into_iter().filter_map(|side| Some((side, pair[side]?))).collect();
+        let is_free = used.is_disjoint(&members);
         if is_free {
-            used.extend(own);
+            used.extend(members);
         }
         is_free
     });

@@ -42,7 +42,7 @@ fn with_edit<T>(from: &str, to: &str, look: impl FnOnce(Reach) -> T) -> T {
 
 fn named(reach: Reach) -> Vec<String> {
     let open = reach.untested(true).into_iter().filter(|entry| entry.is_open());
-    open.map(|entry| entry.place().rsplit('/').next().unwrap().to_owned()).collect()
+    open.map(|entry| entry.location().rsplit('/').next().unwrap().to_owned()).collect()
 }
 
 #[test]
@@ -66,7 +66,7 @@ fn everyday_edits_are_not_named() {
 
 #[test]
 fn a_line_that_reached_no_drill_is_named_until_it_is_accepted() {
-    for (from, to, place) in [
+    for (from, to, index) in [
         ("hvs.CANARY", "hvs.OTHER", "seal.hcl:3"),
         ("User=vault", "User=nobody", "vault.service:6"),
         ("User=vault\n", "", "vault.service:6"),
@@ -74,8 +74,8 @@ fn a_line_that_reached_no_drill_is_named_until_it_is_accepted() {
         ("*/2", "*/6", "backup.cron:1"),
         ("/var/log/", "/dev/shm/", "setup.sh:2"),
     ] {
-        assert_eq!(with_edit(from, to, named), [place], "{to}");
-        let accepted = &accepting(&format!("code: untested-change, match: '{place}'"));
+        assert_eq!(with_edit(from, to, named), [index], "{to}");
+        let accepted = &accepting(&format!("code: untested-change, match: '{index}'"));
         assert!(with_edit(from, to, |reach| named(Reach { accepted, ..reach })).is_empty());
     }
 }

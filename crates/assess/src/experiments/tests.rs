@@ -2,7 +2,7 @@
 
 use super::*;
 use crate::forecast::forecast;
-use crate::plan::{Setting, Timing};
+use crate::plan::{DrillSetting, Timing};
 use crate::testing::{HAPROXY, SOUND, equipped, outage};
 
 /// What a script knows of a run.
@@ -49,20 +49,26 @@ fn in_patch(script: fn(&Run) -> Option<DrillResult>) -> Vec<bool> {
     for (name, text) in [SOUND[0], SOUND[1], HAPROXY] {
         std::fs::write(folder.path().join(name), text).unwrap();
     }
-    let setting = Setting { equipment: equipped(), timing: Timing::default(), traffic: None, takeover: None };
+    let setting =
+        DrillSetting { equipment: equipped(), timing: Timing::default(), traffic: None, takeover: None };
     let edited = |label, edits: &[Edit]| {
         let (deployment, _) = crate::inputs::read(&[folder.path().to_owned()], None, edits).unwrap();
         Ok(Variant::new(Some(label), deployment, &setting, "drills".into()))
     };
-    let own: Result<Variant> = edited("own", &[]);
-    let own = own.unwrap();
+    let variant: Result<Variant> = edited("own", &[]);
+    let variant = variant.unwrap();
     let bench = Scripted(script);
-    bench.run("drills", own.events().map(|event| (&own, event)).collect());
-    let before = forecast(&own, None);
-    let trials = try_fixes(&bench, &own, &crate::risks::risks(&own, &before, Vec::new()), edited).unwrap();
-    assert_eq!(forecast(&own, None).events.len(), before.events.len(), "a guard has no part in the forecast");
+    bench.run("drills", variant.events().map(|event| (&variant, event)).collect());
+    let before = forecast(&variant, None);
+    let trials =
+        try_fixes(&bench, &variant, &crate::risks::risks(&variant, &before, Vec::new()), edited).unwrap();
+    assert_eq!(
+        forecast(&variant, None).events.len(),
+        before.events.len(),
+        "a guard has no part in the forecast"
+    );
     for fix in &trials.fixes {
-        assert_eq!(trials.edits.iter().any(|edit| edit.file == fix.place.file), fix.is_in_patch);
+        assert_eq!(trials.edits.iter().any(|edit| edit.file == fix.location.file), fix.is_in_patch);
         assert_eq!(fix.withheld.is_some(), fix.trial.outcome == Outcome::Better && !fix.is_in_patch);
     }
     trials.fixes.iter().map(|fix| fix.is_in_patch).collect()

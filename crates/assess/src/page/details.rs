@@ -54,7 +54,7 @@ pub fn risks(assessment: &Assessment) -> Option<Block> {
         (
             Tag.text(harm)
                 + " "
-                + with_code(&risk.in_words(), Format::Html)
+                + with_code(&risk.describe(), Format::Html)
                 + format!(" [{}]", risk.code.name()),
             group![causes, remedy(risk, assessment, Format::Html), seen],
         )
@@ -117,13 +117,13 @@ pub fn fixes(assessment: &Assessment) -> Option<Block> {
         let evidence = runs(&fix.trial.runs_before).between("Before:", ". ")
             + runs(&fix.trial.runs_after).between("After:", ".");
         let drill = describe(fix.trial.event).title;
-        let result = format!(" at {}. Drill: {drill}. {}", fix.place, outcome(fix));
+        let result = format!(" at {}. Drill: {drill}. {}", fix.location, outcome(fix));
         (Code.text(&fix.change) + result, Caption.text(evidence))
     };
     let patch = assessment.patch.as_ref().map(|patch| {
         let name = patch.file.to_string_lossy();
-        let doubts = patch.side_effects.iter().filter(|trial| trial.looks_worse()).map(|trial| {
-            format!("With it, {} may be worse: {}.", describe(trial.event).subject, trial.in_words())
+        let uncertainties = patch.side_effects.iter().filter(|trial| trial.looks_worse()).map(|trial| {
+            format!("With it, {} may be worse: {}.", describe(trial.event).subject, trial.describe())
         });
         let untried = listed(patch.not_tried.iter().map(|event| describe(*event).subject), "or");
         let untried = Text::from(untried).between("It was not tried with ", ".");
@@ -135,7 +135,7 @@ pub fn fixes(assessment: &Assessment) -> Option<Block> {
                     + " takes it. "
                     + untried
             ),
-            list(doubts),
+            list(uncertainties),
             Folded.titled("Every drill with the patch", comparisons(&patch.side_effects)),
         ]
     });
@@ -151,7 +151,7 @@ pub fn fixes(assessment: &Assessment) -> Option<Block> {
 pub fn events(forecast: &Forecast) -> Table {
     let line = |cost: &EventCost| {
         let person =
-            cost.needs_person.as_ref().map(|why| Muted.text(format!(" with a person, because {why}")));
+            cost.needs_person.as_ref().map(|reason| Muted.text(format!(" with a person, because {reason}")));
         let paged = match &cost.paged {
             Some(Paged::Alert { name, waits_s }) => {
                 Text::from(name) + Muted.text(format!(" waits {}", duration(*waits_s)))
@@ -215,7 +215,7 @@ pub fn scope(assessment: &Assessment) -> Block {
     let sentences = |all: &[String]| list(all.iter().map(|sentence| with_code(sentence, Format::Html)));
     let needless = assessment.not_run.iter().filter(|drill| !drill.is_needed);
     let needless: Vec<_> =
-        needless.map(|drill| format!("{}: {}.", describe(drill.event).title, drill.why)).collect();
+        needless.map(|drill| format!("{}: {}.", describe(drill.event).title, drill.reason)).collect();
     let files = assessment
         .files
         .iter()

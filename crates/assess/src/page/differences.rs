@@ -33,7 +33,7 @@ pub fn entries<'d>(differences: impl IntoIterator<Item = &'d Difference>) -> Blo
         } else {
             ""
         });
-        let details = Text::from(difference.place()).between("In ", ". ")
+        let details = Text::from(difference.location()).between("In ", ". ")
             + with_code(&format!("Not tested: {}.", difference.untested), Format::Html)
             + Text::from(difference.accepted.clone().unwrap_or_default()).between(" You accept this: ", "");
         (mark.between("", " ") + with_code(&difference.done, Format::Html), Small.text(details))

@@ -18,12 +18,13 @@ pub fn sheet(rows: &[SheetRow], format: Format) -> Table {
         };
         let label = row.fact.describe().label;
         let value = row.value.as_deref().unwrap_or("?");
-        let source = row.place.as_ref().map(ToString::to_string).or(row.reason.clone()).unwrap_or_default();
+        let source =
+            row.location.as_ref().map(ToString::to_string).or(row.reason.clone()).unwrap_or_default();
         if format == Format::Terminal {
             let head = Text::from(format!("{label:<12}")) + style.text(format!("{basis:<7}"));
             row![head, Text::from(value) + Text::from(source).between(" (", ")")]
         } else {
-            let source = if row.place.is_some() {
+            let source = if row.location.is_some() {
                 Code.text(source).between(" at ", "")
             } else {
                 with_code(&source, format).between(" because ", "")

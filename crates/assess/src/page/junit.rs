@@ -18,9 +18,9 @@ pub fn junit(assessment: &Assessment) -> String {
     for risk in &assessment.risks {
         let decides = change.map_or(risk.is_grave(), |change| change.new_risks.contains(&risk.id));
         let detail: Vec<_> =
-            risk.places.iter().map(ToString::to_string).chain(risk.causes.iter().cloned()).collect();
+            risk.locations.iter().map(ToString::to_string).chain(risk.causes.iter().cloned()).collect();
         let verdict = if risk.question.is_some() { Verdict::Inconclusive } else { Verdict::Fail };
-        add(format!("risk {}", risk.id), decides, verdict, &risk.in_words(), &detail);
+        add(format!("risk {}", risk.id), decides, verdict, &risk.describe(), &detail);
     }
     for cost in &assessment.forecast.events {
         let is_harmful =
@@ -31,7 +31,7 @@ pub fn junit(assessment: &Assessment) -> String {
     }
     for drill in assessment.not_run.iter().filter(|drill| drill.is_needed) {
         let name = format!("drill {}", drill.event.name());
-        add(name, change.is_none(), Verdict::Inconclusive, &drill.why, &[]);
+        add(name, change.is_none(), Verdict::Inconclusive, &drill.reason, &[]);
     }
     junit_of_checks(&format!("assess {}", assessment.deployment), &checks)
 }

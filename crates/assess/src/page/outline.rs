@@ -1,7 +1,7 @@
 //! What is said before anything starts: the risks, the facts, the drills that follow, and the first
 //! questions.
 
-use super::summary::places;
+use super::summary::locations_of;
 use super::{cluster, facts, total_loss};
 use crate::assessment::{Risk, TotalLoss};
 use crate::forecast::forecast;
@@ -52,8 +52,9 @@ impl Outline<'_> {
 
     pub fn whole(&self, risks: &[Risk], colour: bool) -> String {
         let Variant { deployment, plan, .. } = self.variant;
-        let risk =
-            |risk: &Risk| format!("{} [{}] {}", risk.in_words(), risk.code.name(), places(&risk.places));
+        let risk = |risk: &Risk| {
+            format!("{} [{}] {}", risk.describe(), risk.code.name(), locations_of(&risk.locations))
+        };
         let source = if deployment.running.is_some() { "Read" } else { "Read from the files" };
         let no_risk = if risks.is_empty() {
             Some("No risk was found so far. The drills may show some.".to_owned())
@@ -118,12 +119,12 @@ impl Outline<'_> {
 
     fn title(&self) -> Block {
         let deployment = &self.variant.deployment;
-        Block::Title(format!("{}: {} at {}", deployment.name, deployment.deployed_by, deployment.place))
+        Block::Title(format!("{}: {} at {}", deployment.name, deployment.deployed_by, deployment.location))
     }
 
     fn facts(&self) -> Block {
         let deployment = &self.variant.deployment;
-        let unread = deployment.unread.iter().map(|file| format!("{}: {}", file.path.display(), file.why));
+        let unread = deployment.unread.iter().map(|file| format!("{}: {}", file.path.display(), file.reason));
         let (rows, unknown): (Vec<_>, Vec<_>) =
             deployment.facts.sheet().into_iter().partition(|row| self.is_verbose || row.value.is_some());
         let unknown = listed(unknown.iter().map(|row| row.fact.describe().label), "and");
@@ -180,7 +181,7 @@ impl Outline<'_> {
         let names: Vec<_> =
             plan.drills.iter().chain(&plan.of_cluster).map(|drill| drill.event.name()).collect();
         let left_out = plan.not_run.iter().filter(|drill| self.is_verbose || drill.is_needed);
-        let left_out = left_out.map(|drill| format!("not {}: {}", drill.event.name(), drill.why));
+        let left_out = left_out.map(|drill| format!("not {}: {}", drill.event.name(), drill.reason));
         let title =
             format!("{}, about {}", counted(names.len() as u64, "drill"), duration(length.as_secs_f64()));
         let cluster = format!(

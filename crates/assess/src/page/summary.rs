@@ -6,7 +6,7 @@ use crate::events::describe;
 use crate::questions::ASKED_MAX;
 use crate::words::{duration, listed};
 use std::path::Path;
-use vaultquake_intake::{Harm, Place, open_questions};
+use vaultquake_intake::{Harm, SourceLocation, open_questions};
 use vaultquake_model::counted;
 use vaultquake_report::document::ParagraphKind::{Caption, Hanging, Lead, Normal, Small};
 use vaultquake_report::document::SectionKind::{Folded, Main};
@@ -20,9 +20,9 @@ pub const TOTAL_LOSS: &str = "Could we lose everything?";
 const RISKS_SHOWN_MIN: usize = 3;
 /// If so many lose data or stop the service.
 const RISKS_SHOWN_MAX: usize = 4;
-const PLACES_SHOWN: usize = 3;
+const LOCATIONS_SHOWN: usize = 3;
 const BARS_SHOWN: usize = 4;
-const DOUBTS_SHOWN_IN_TERMINAL: usize = 4;
+const UNCERTAINTIES_SHOWN_IN_TERMINAL: usize = 4;
 
 pub fn word(assessment: &Assessment) -> &'static str {
     match (assessment.change.as_ref().map(|change| change.standing), assessment.standing) {
@@ -43,13 +43,13 @@ pub fn link(path: &Path, text: &str) -> Text {
     Span::File { path: path.to_string_lossy().into_owned(), text: text.to_owned() }.into()
 }
 
-pub fn places(places: &[Place]) -> String {
-    let more = if places.len() > PLACES_SHOWN {
-        Some(format!("{} more", places.len() - PLACES_SHOWN))
+pub fn locations_of(locations: &[SourceLocation]) -> String {
+    let more = if locations.len() > LOCATIONS_SHOWN {
+        Some(format!("{} more", locations.len() - LOCATIONS_SHOWN))
     } else {
         None
     };
-    listed(places.iter().take(PLACES_SHOWN).map(Place::to_string).chain(more), "and")
+    listed(locations.iter().take(LOCATIONS_SHOWN).map(SourceLocation::to_string).chain(more), "and")
 }
 
 pub fn head(assessment: &Assessment, format: Format) -> Block {
@@ -83,7 +83,7 @@ pub fn head(assessment: &Assessment, format: Format) -> Block {
         } else {
             None
         };
-        (with_code(&risk.in_words(), format) + run.unwrap_or_default(), remedy(risk, assessment, format))
+        (with_code(&risk.describe(), format) + run.unwrap_or_default(), remedy(risk, assessment, format))
     };
     let harmful = assessment.risks.iter().filter(|risk| risk.harm <= Harm::Outage).count();
     let shown = harmful.clamp(RISKS_SHOWN_MIN, RISKS_SHOWN_MAX);
@@ -128,7 +128,7 @@ pub fn remedy(risk: &Risk, assessment: &Assessment, format: Format) -> Block {
     let fixes: Vec<_> = assessment.fixes.iter().filter(|fix| fix.risk == risk.id).collect();
     let fix = |fix: &&TriedFix| {
         paragraph.text(
-            Text::from(format!("Fix at {}: ", fix.place))
+            Text::from(format!("Fix at {}: ", fix.location))
                 + Code.text(&fix.change)
                 + format!(". {}", outcome(fix)),
         )
@@ -137,7 +137,8 @@ pub fn remedy(risk: &Risk, assessment: &Assessment, format: Format) -> Block {
         None
     } else {
         let source = if risk.evidence.is_empty() { "This follows from " } else { "See " };
-        let at = Text::from(places(if fixes.is_empty() { &risk.places } else { &[] })).between(source, ". ");
+        let at = Text::from(locations_of(if fixes.is_empty() { &risk.locations } else { &[] }))
+            .between(source, ". ");
         let advice = risk
             .advice
             .as_ref()
@@ -148,9 +149,9 @@ pub fn remedy(risk: &Risk, assessment: &Assessment, format: Format) -> Block {
 }
 
 pub fn outcome(fix: &TriedFix) -> String {
-    let measured = fix.trial.in_words();
+    let measured = fix.trial.describe();
     match (&fix.withheld, fix.trial.outcome) {
-        (Some(why), _) => format!("Not in the patch, because {why}."),
+        (Some(reason), _) => format!("Not in the patch, because {reason}."),
         (None, Outcome::Better) => match &fix.warning {
             Some(warning) => format!("With this fix, {measured}. {warning}"),
             None => format!("With this fix, {measured}."),
@@ -213,8 +214,8 @@ pub fn statements(assessment: &Assessment) -> Block {
 pub fn undecided(assessment: &Assessment, format: Format) -> Block {
     let all = assessment.change.as_ref().map_or(&assessment.undecided, |change| &change.undecided);
     let open = open_questions(&assessment.facts);
-    let (questions, doubts): (Vec<_>, Vec<_>) = all.iter().partition(|doubt| {
-        open.iter().filter_map(|row| row.question).any(|question| doubt.starts_with(question))
+    let (questions, uncertainties): (Vec<_>, Vec<_>) = all.iter().partition(|uncertainty| {
+        open.iter().filter_map(|row| row.question).any(|question| uncertainty.starts_with(question))
     });
     let section = |title: &str, sentences: &[&String], shown: usize| {
         let (first, rest) = sentences.split_at(shown.min(sentences.len()));
@@ -231,6 +232,7 @@ pub fn undecided(assessment: &Assessment, format: Format) -> Block {
         };
         if first.is_empty() { None } else { Some(Main.titled(title, group![items(first), rest])) }
     };
-    let shown = if format == Format::Terminal { DOUBTS_SHOWN_IN_TERMINAL } else { doubts.len() };
-    group![section("Undecided", &doubts, shown), section("Open questions", &questions, ASKED_MAX)]
+    let shown =
+        if format == Format::Terminal { UNCERTAINTIES_SHOWN_IN_TERMINAL } else { uncertainties.len() };
+    group![section("Undecided", &uncertainties, shown), section("Open questions", &questions, ASKED_MAX)]
 }

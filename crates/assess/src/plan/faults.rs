@@ -4,7 +4,7 @@
 //! fail when it is healed show that the service does not return by itself.
 
 use super::choice::{Choice, Fault, at, healed_after, node, step};
-use super::{Setting, storage, upkeep};
+use super::{DrillSetting, storage, upkeep};
 use vaultquake_intake::{AuditDevice, Code, Deployment, Event, Route, Unsealer, share_a_folder};
 use vaultquake_model::{
     Between, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, Workload,
@@ -101,7 +101,7 @@ fn has_impatient_check(deployment: &Deployment) -> bool {
     timeout.is_some_and(|timeout| timeout < SLOW_RESPONSE)
 }
 
-pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choice {
+pub fn choose(event: Event, deployment: &Deployment, setting: &DrillSetting) -> Choice {
     if deployment.promises.events_per_month.get(&event) == Some(&0.0) {
         Choice::NotNeeded("your file gives it a rate of 0")
     } else if event == Event::LeaderSlow && !has_impatient_check(deployment) {
@@ -112,7 +112,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &Setting) -> Choic
 }
 
 /// The choice for an event, whatever its rate is.
-pub fn of_event(event: Event, deployment: &Deployment, setting: &Setting) -> Choice {
+pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -> Choice {
     use Choice::{Impossible, NotNeeded};
     use FaultKind::{FillAudit, FillData, Isolate, Kill, Pause, PowerLoss, Restart, Seal};
     let Timing { election_s, balancer_s, client_patience_s, start_limit_s, tight_probe_s } = setting.timing;

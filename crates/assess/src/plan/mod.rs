@@ -49,7 +49,7 @@ pub struct Plan {
     /// The way of the clients' requests, such as `through HAProxy`.
     pub route: String,
     /// Whether the load goes through a balancer.
-    pub has_entrance: bool,
+    pub has_ingress: bool,
     /// Whether the user's alert rules run.
     pub has_rules: bool,
     /// The ids of the clients that run in the drills.
@@ -77,7 +77,7 @@ pub struct Drill {
 
 /// What a plan is made from, beside the deployment.
 #[derive(Clone)]
-pub struct Setting {
+pub struct DrillSetting {
     pub equipment: Equipment,
     pub timing: Timing,
     pub traffic: Option<Rates>,
@@ -85,7 +85,7 @@ pub struct Setting {
 }
 
 impl Plan {
-    pub fn new(deployment: &Deployment, setting: &Setting) -> Self {
+    pub fn new(deployment: &Deployment, setting: &DrillSetting) -> Self {
         let route = ClientRoute::new(deployment, &setting.equipment);
         let mut gaps = route.gaps.clone();
         let rules = if setting.equipment.has_prometheus { deployment.rules.as_ref() } else { None };
@@ -113,10 +113,10 @@ impl Plan {
                     files.push((file_name(event), text));
                     drills.push(Drill { event, hold: fault.hold, first_host: turn + 1 });
                 }
-                Choice::NotNeeded(why) => {
-                    not_run.push(NotRun { event, is_needed: false, why: why.to_owned() })
+                Choice::NotNeeded(reason) => {
+                    not_run.push(NotRun { event, is_needed: false, reason: reason.to_owned() })
                 }
-                Choice::Impossible(why) => not_run.push(NotRun { event, is_needed: true, why }),
+                Choice::Impossible(reason) => not_run.push(NotRun { event, is_needed: true, reason }),
             }
         }
         let mut guards = Vec::new();
@@ -151,8 +151,8 @@ impl Plan {
             guards,
             of_cluster,
             not_run,
-            route: route.words,
-            has_entrance: route.has_entrance,
+            route: route.description,
+            has_ingress: route.has_ingress,
             has_rules: rules.is_some(),
             clients,
             gaps,
@@ -176,7 +176,7 @@ impl Plan {
 
     /// Adds the drill in which a cluster of these files gets those of `new`, unless the servers' files are
     /// the same.
-    pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &Setting) {
+    pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &DrillSetting) {
         let event = Event::Rollout;
         let next = given::hosts(new, Owner::NextServer);
         let present = given::hosts(deployment, Owner::Server);

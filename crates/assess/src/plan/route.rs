@@ -8,19 +8,19 @@ use serde_json::json;
 use vaultquake_intake::{Client, Deployment};
 use vaultquake_model as model;
 use vaultquake_scenario::{Node, map};
-use vaultquake_twin::{Entrance, following_the_leader};
+use vaultquake_twin::{Ingress, following_the_leader};
 
 /// Each client is a process in every drill.
 const CLIENTS_MAX: usize = 3;
 
 #[derive(Default)]
 pub struct ClientRoute<'d> {
-    pub words: String,
+    pub description: String,
     /// The entry of `balancers`.
     pub balancer: Option<Node>,
     /// Whether the load goes through that balancer. A stand-in that only gives the clients an address carries
     /// none.
-    pub has_entrance: bool,
+    pub has_ingress: bool,
     /// Each client with its entry of `clients`.
     pub clients: Vec<(&'d Client, Node)>,
     pub files: Vec<(String, String)>,
@@ -31,8 +31,8 @@ pub struct ClientRoute<'d> {
 
 impl<'d> ClientRoute<'d> {
     pub fn new(deployment: &'d Deployment, equipment: &Equipment) -> Self {
-        let mut route = Self { words: "to the leader".to_owned(), ..Self::default() };
-        route.add_entrance(deployment, equipment);
+        let mut route = Self { description: "to the leader".to_owned(), ..Self::default() };
+        route.add_ingress(deployment, equipment);
         let nodes = deployment.facts.node_count();
         let needs_address = |client: &Client| nodes > 1 && !client.is_pinned_to_node;
         if route.balancer.is_none() && equipment.has_haproxy && deployment.clients.iter().any(needs_address) {
@@ -55,14 +55,14 @@ impl<'d> ClientRoute<'d> {
         route
     }
 
-    fn add_entrance(&mut self, deployment: &Deployment, equipment: &Equipment) {
-        match Entrance::of(deployment, equipment) {
-            Entrance::Direct => {}
-            Entrance::AssumedService => {
+    fn add_ingress(&mut self, deployment: &Deployment, equipment: &Equipment) {
+        match Ingress::of(deployment, equipment) {
+            Ingress::Direct => {}
+            Ingress::AssumedService => {
                 self.assumptions.push("The service of the leader follows a new one at once.".to_owned())
             }
-            Entrance::Untested(gap) => self.gaps.push(gap),
-            Entrance::Own { name, file, kind } => {
+            Ingress::Untested(gap) => self.gaps.push(gap),
+            Ingress::UserSupplied { name, file, kind } => {
                 self.add_balancer(
                     &name.to_lowercase(),
                     &file.name,
@@ -71,7 +71,7 @@ impl<'d> ClientRoute<'d> {
                 self.given.push(*file);
                 self.enter_through(name);
             }
-            Entrance::StandIn { name, rule, text } => {
+            Ingress::StandIn { name, rule, text } => {
                 self.add_stand_in(text);
                 self.enter_through(&name);
                 self.assumptions.push(format!("An HAProxy that {rule} stands in for {name}."));
@@ -80,8 +80,8 @@ impl<'d> ClientRoute<'d> {
     }
 
     fn enter_through(&mut self, name: &str) {
-        self.words = format!("through {name}");
-        self.has_entrance = true;
+        self.description = format!("through {name}");
+        self.has_ingress = true;
     }
 
     fn add_stand_in(&mut self, text: String) {
@@ -100,10 +100,10 @@ impl<'d> ClientRoute<'d> {
         let (entry, given) = super::client::entry(client, &route);
         self.clients.push((client, entry));
         self.given.extend(given);
-        self.gaps.extend(client.files.doubts.iter().map(|doubt| {
+        self.gaps.extend(client.files.uncertainties.iter().map(|uncertainty| {
             let file = client.source.file.display();
             format!(
-                "{file} {doubt}. The drills assume that it exists: correct the name, or add what writes it."
+                "{file} {uncertainty}. The drills assume that it exists: correct the name, or add what writes it."
             )
         }));
     }
@@ -136,7 +136,7 @@ mod tests {
             assert!(!stand_in("check: http").contains(line), "{key}");
         }
         assert!(!stand_in("check: tcp").contains("httpchk"));
-        assert!(plan("{ check: none }").has_entrance && !plan("leader").has_entrance);
+        assert!(plan("{ check: none }").has_ingress && !plan("leader").has_ingress);
     }
 
     #[test]
@@ -145,7 +145,7 @@ mod tests {
         let files = [RAFT, (HAPROXY.0, &wrong_tls)];
         let locked = super::Equipment { lacks_namespaces: Some(String::new()), ..equipped() };
         for plan in [plan("haproxy"), variant_on(locked, &files).plan] {
-            assert!(!plan.has_entrance && plan.gaps.len() == 1, "{:?}", plan.gaps);
+            assert!(!plan.has_ingress && plan.gaps.len() == 1, "{:?}", plan.gaps);
         }
         assert!(variant(&files).plan.given.iter().any(|file| file.edited.text == wrong_tls));
         assert!(stand_in("check: https").contains("check-ssl"));

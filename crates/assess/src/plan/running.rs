@@ -120,7 +120,7 @@ fn dead_voters(writer: &Writer, record: &Record, event: Event) -> Planned {
 pub fn differences(record: &Record) -> Vec<FileDifference> {
     let mut by_cause = BTreeMap::<_, Vec<&str>>::new();
     for unknown in &record.unknown {
-        by_cause.entry((unknown.can_be_known, &*unknown.why)).or_default().push(&unknown.path);
+        by_cause.entry((unknown.can_be_known, &*unknown.reason)).or_default().push(&unknown.path);
     }
     if record.voters().any(|voter| voter.is_alive.is_none()) {
         by_cause.insert((true, "the cluster's lists do not agree on it"), vec!["the health of every voter"]);
@@ -128,8 +128,8 @@ pub fn differences(record: &Record) -> Vec<FileDifference> {
     if record.size.leases.is_none() && by_cause.keys().all(|(can_be_known, _)| !can_be_known) {
         by_cause.insert((true, "the record lacks it"), vec!["the number of leases"]);
     }
-    let difference = |((can_change_result, why), paths): ((bool, &str), Vec<&str>)| {
-        let done = format!("Nothing is known of {}, because {why}.", listed(paths, "and"));
+    let difference = |((can_change_result, reason), paths): ((bool, &str), Vec<&str>)| {
+        let done = format!("Nothing is known of {}, because {reason}.", listed(paths, "and"));
         FileDifference { can_change_result, ..FileDifference::minor(done, "what that would show") }
     };
     by_cause.into_iter().map(difference).collect()

@@ -81,10 +81,11 @@ fn every_drill_is_a_scenario_that_can_get_a_verdict_and_has_no_secret() {
         match load_scenarios(&[folder.path().to_owned()], None) {
             Ok(loaded) => {
                 assert_eq!(loaded.len(), plan.drills.len() + plan.guards.len());
-                let doubts = loaded.iter().map(|drill| (&drill.path, drill.refusal(1), drill.warnings(1)));
-                let doubts =
-                    doubts.filter(|(_, refusal, warnings)| refusal.is_some() || !warnings.is_empty());
-                problems.extend(doubts.map(|doubt| format!("{doubt:?}")));
+                let uncertainties =
+                    loaded.iter().map(|drill| (&drill.path, drill.refusal(1), drill.warnings(1)));
+                let uncertainties =
+                    uncertainties.filter(|(_, refusal, warnings)| refusal.is_some() || !warnings.is_empty());
+                problems.extend(uncertainties.map(|uncertainty| format!("{uncertainty:?}")));
             }
             Err(errors) => problems.push(errors.to_string()),
         }
@@ -111,11 +112,11 @@ fn the_leader_is_lost_only_when_its_followers_have_their_usual_timeouts() {
 #[test]
 fn a_login_that_works_only_once_decides_nothing() {
     use crate::testing::{AGENT, RAFT, variant};
-    let doubts =
+    let uncertainties =
         |agent: &str| super::untried::spent_logins(&variant(&[RAFT, (AGENT.0, agent)]).deployment).len();
-    assert_eq!(doubts(AGENT.1), 1);
+    assert_eq!(uncertainties(AGENT.1), 1);
     assert_eq!(
-        doubts(&AGENT.1.replace("= \"s\"", "= \"s\"\nremove_secret_id_file_after_reading = false")),
+        uncertainties(&AGENT.1.replace("= \"s\"", "= \"s\"\nremove_secret_id_file_after_reading = false")),
         0
     );
 }

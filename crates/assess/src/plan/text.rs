@@ -3,7 +3,7 @@
 use super::choice::Fault;
 use super::given::{GivenHost, server_key};
 use super::route::ClientRoute;
-use super::{BALANCER, Setting, alerts, storage, upkeep};
+use super::{BALANCER, DrillSetting, alerts, storage, upkeep};
 use crate::events::describe;
 use crate::words::capitalised;
 use serde_json::{Value, json};
@@ -23,7 +23,7 @@ const STEADY: Span = Span::from_secs(5);
 
 pub struct Writer<'w> {
     pub deployment: &'w Deployment,
-    pub setting: &'w Setting,
+    pub setting: &'w DrillSetting,
     pub hosts: &'w [GivenHost],
     pub route: &'w ClientRoute<'w>,
     pub rules: Option<&'w Rules>,
@@ -146,7 +146,7 @@ impl Writer<'_> {
             [log.reads, log.writes, log.logins].map(|rate| (rate * scale * 10.0).round() / 10.0)
         });
         let service = |id: &str| Route::Service(id.to_owned());
-        let entrance = if self.route.has_entrance { service(BALANCER) } else { Route::Leader };
+        let entrance = if self.route.has_ingress { service(BALANCER) } else { Route::Leader };
         let listening = self.route.clients.iter().filter(|(client, _)| client.has_listener);
         let parts = [
             (Kv2Write, entrance.clone(), PROBE_RATE / 2.0 + writes),

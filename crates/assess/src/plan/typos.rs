@@ -20,19 +20,19 @@ pub fn differences(files: &[GivenFile]) -> Vec<FileDifference> {
             for (name, words) in names(line) {
                 for (index, word) in words.iter().enumerate().skip(1) {
                     let known = siblings.entry(words[..index].to_vec()).or_default();
-                    known.entry(word).or_insert_with(|| (name, file.source.place(number)));
+                    known.entry(word).or_insert_with(|| (name, file.source.location(number)));
                 }
             }
         }
     }
     let mut found = BTreeSet::new();
     for words in siblings.values() {
-        for (word, (name, place)) in words {
+        for (word, (name, index)) in words {
             let mut earlier = words.range(..*word).rev().take(SIBLINGS_MAX);
             if let Some((_, (other, _))) = earlier.find(|(other, _)| is_typo(other, word)) {
                 let done =
                     format!("Both {name} and {other} were taken to exist, although one looks misspelt.");
-                found.insert(difference_at([place], FileDifference::decisive(done, "whether both do")));
+                found.insert(difference_at([index], FileDifference::decisive(done, "whether both do")));
             }
         }
     }

@@ -34,7 +34,7 @@ pub fn removal_of_voters(variant: &Variant) -> Option<TriedFix> {
         risk: finding.code.name().to_owned(),
         change: "operator raft remove-peer ID".to_owned(),
         warning: None,
-        place: finding.places().pop()?,
+        location: finding.locations().pop()?,
         trial: Comparison { event, metric, before, after, outcome, runs_before, runs_after },
         is_in_patch: false,
         withheld: None,

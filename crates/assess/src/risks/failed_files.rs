@@ -12,9 +12,9 @@ pub fn risks(variant: &Variant) -> Vec<Risk> {
     failures.dedup_by(|one, other| one.failure.file == other.failure.file);
     let mut risks: Vec<Risk> = Vec::new();
     for FailedSetup { failure, run, .. } in failures {
-        let place = variant.plan.given_file(&failure.file).map(|file| file.source.place(1));
+        let location = variant.plan.given_file(&failure.file).map(|file| file.source.location(1));
         let what = format!("{}.", capitalised(&failure.what));
-        let risk = Risk::new(Code::FileDoesNotWork, Harm::DoesNotStart, what).at(place);
+        let risk = Risk::new(Code::FileDoesNotWork, Harm::DoesNotStart, what).at(location);
         let id = if risks.is_empty() { risk.id.clone() } else { format!("{}#{}", risk.id, risks.len() + 1) };
         let causes = vec![format!("The cause: {}.", failure.cause.trim_end_matches('.'))];
         risks.push(Risk { id, causes, evidence: vec![run.join("report.html")], ..risk });

@@ -7,7 +7,9 @@ use crate::forecast::{Blocker, blockers, person_s};
 use crate::reading::ClientFailure;
 use crate::variant::Variant;
 use crate::words::{about, capitalised, duration, listed};
-use vaultquake_intake::{Client, Code, Deployment, Event, Finding, FixKind, Harm, Monitoring, Place, Route};
+use vaultquake_intake::{
+    Client, Code, Deployment, Event, Finding, FixKind, Harm, Monitoring, Route, SourceLocation,
+};
 
 /// An outage that ends by itself is a risk if it takes this share of the budget.
 const BUDGET_SHARE_MIN: f64 = 0.1;
@@ -61,10 +63,10 @@ fn lost_writes(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let what = format!("{} loses {loss}.", capitalised(&subjects(&costs)));
     let deployment = &variant.deployment;
     let setting = deployment.operations.synchronous_commit.as_ref().filter(|commit| !commit.value);
-    let place = setting.map_or(&deployment.server.storage_place, |commit| &commit.place).clone();
+    let index = setting.map_or(&deployment.server.storage_location, |commit| &commit.location).clone();
     let evidence =
         costs.iter().filter_map(|cost| Some(losses(cost).next()?.run.join("report.html"))).collect();
-    Some(Risk { evidence, ..Risk::new(Code::LostWrites, Harm::LosesData, what).at([place]).seen_in(&costs) })
+    Some(Risk { evidence, ..Risk::new(Code::LostWrites, Harm::LosesData, what).at([index]).seen_in(&costs) })
 }
 
 fn stale_reads(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
@@ -79,8 +81,12 @@ fn stale_reads(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
         forecast.route,
         duration(worst.stale_s)
     );
-    let risk =
-        Risk::new(Code::StaleReads, Harm::Outage, what).at(variant.deployment.facts.route.place().cloned());
+    let risk = Risk::new(Code::StaleReads, Harm::Outage, what).at(variant
+        .deployment
+        .facts
+        .route
+        .location()
+        .cloned());
     let risk =
         risk.advising("Send requests only to the leader, or set OpenBao's `disable_standby_reads = true`.");
     if worst.stale_s >= STALE_MIN_S {
@@ -99,8 +105,8 @@ fn dropped_slow_leader(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
         forecast.route,
         duration(added_s)
     );
-    let place = route_place(&variant.deployment);
-    let risk = Risk::new(Code::BalancerDropsSlowLeader, Harm::Outage, what).at(place).advising(
+    let location = route_location(&variant.deployment);
+    let risk = Risk::new(Code::BalancerDropsSlowLeader, Harm::Outage, what).at(location).advising(
         "Give each check 5 s. In HAProxy that takes `inter 5s fastinter 1s downinter 1s`, and no \
          shorter `timeout check`.",
     );
@@ -136,11 +142,11 @@ fn needing_a_person(variant: &Variant, forecast: &Forecast) -> Vec<Risk> {
             cost.per_month * share * person_s(deployment, cost.paged.as_ref())
         };
         let share = seen.iter().map(|(_, share)| *share).fold(0.0, f64::max);
-        let (what, places, advice) = explain(&blocker, &costs, share, variant);
+        let (what, locations, advice) = explain(&blocker, &costs, share, variant);
         let risk =
-            Risk::new(code(&blocker, costs[0].event), Harm::NeedsPerson, what).at(places).seen_in(&costs);
+            Risk::new(code(&blocker, costs[0].event), Harm::NeedsPerson, what).at(locations).seen_in(&costs);
         let causes = match &blocker {
-            Blocker::Breakdown(words) => vec![format!("In the drill, {words}.")],
+            Blocker::Breakdown(breakdown) => vec![format!("In the drill, {breakdown}.")],
             _ => Vec::new(),
         };
         Risk {
@@ -186,7 +192,7 @@ fn explain(
     costs: &[&EventCost],
     share: f64,
     variant: &Variant,
-) -> (String, Vec<Place>, Option<&'static str>) {
+) -> (String, Vec<SourceLocation>, Option<&'static str>) {
     let deployment = &variant.deployment;
     let events = subjects(costs);
     let server = &deployment.server;
@@ -197,7 +203,14 @@ fn explain(
     match (blocker, first.event) {
         (Blocker::Cluster, Event::AuditBlocked) => (
             format!("A blocked audit device stops requests until a person repairs it. {watched}"),
-            deployment.facts.audit.value().into_iter().flatten().map(|device| device.place.clone()).collect(),
+            deployment
+                .facts
+                .audit
+                .value()
+                .into_iter()
+                .flatten()
+                .map(|device| device.location.clone())
+                .collect(),
             Some(
                 "Use two audit devices that cannot fail together, and none that can block. Enable a new \
                  device before you disable an old one.",
@@ -205,12 +218,12 @@ fn explain(
         ),
         (Blocker::Cluster, Event::DiskFull) => (
             format!("A full data disk of the leader stops writes until a person makes room. {watched}"),
-            vec![server.storage_place.clone()],
+            vec![server.storage_location.clone()],
             Some("Give the store a disk of its own, and alert well before it is full."),
         ),
         (Blocker::Cluster, _) => (
             format!("{} stops the service until a person acts. {watched}", capitalised(&events)),
-            vec![deployment.facts.nodes.place().unwrap_or(&server.storage_place).clone()],
+            vec![deployment.facts.nodes.location().unwrap_or(&server.storage_location).clone()],
             (deployment.facts.node_count() < 3).then_some(
                 "Run three nodes on a storage that elects a leader. A move to another storage needs \
                  `operator migrate`, with the servers stopped.",
@@ -223,11 +236,11 @@ fn explain(
                 None
             };
             let what = format!("After {events}, a server does not recover{}.", failing.unwrap_or_default());
-            (what, vec![server.storage_place.clone()], None)
+            (what, vec![server.storage_location.clone()], None)
         }
         (Blocker::Unseal, _) => (
             format!("After {events}, nothing works until people with key shares unseal the nodes."),
-            vec![server.seal_place.as_ref().unwrap_or(&server.storage_place).clone()],
+            vec![server.seal_location.as_ref().unwrap_or(&server.storage_location).clone()],
             server.config.seal.is_none().then_some(
                 "Take a snapshot, and migrate to auto-unseal. Protect its KMS key from deletion, because \
                  recovery keys cannot replace it.",
@@ -238,7 +251,7 @@ fn explain(
                 "After {events}, {part} {} keep failing, although the cluster serves.",
                 variant.plan.route
             ),
-            route_place(deployment).into_iter().collect::<Vec<_>>(),
+            route_location(deployment).into_iter().collect::<Vec<_>>(),
             Some(
                 if deployment.facts.leader_service.as_ref().is_some_and(|service| service.readiness.is_none())
                     && deployment.facts.route.value() == Some(&Route::Leader)
@@ -261,19 +274,24 @@ fn explain(
             let name = client.map_or_else(|| id.clone(), Client::name);
             (
                 format!("{name} {does} after {events}."),
-                client.map(client_place).into_iter().collect::<Vec<_>>(),
+                client.map(client_location).into_iter().collect::<Vec<_>>(),
                 None,
             )
         }
     }
 }
 
-fn route_place(deployment: &Deployment) -> Option<Place> {
-    deployment.balancer.as_ref().map(|balancer| &balancer.place).or(deployment.facts.route.place()).cloned()
+fn route_location(deployment: &Deployment) -> Option<SourceLocation> {
+    deployment
+        .balancer
+        .as_ref()
+        .map(|balancer| &balancer.location)
+        .or(deployment.facts.route.location())
+        .cloned()
 }
 
-fn client_place(client: &Client) -> Place {
-    client.exits_after.as_ref().map_or_else(|| client.source.place(1), |exit| exit.place.clone())
+fn client_location(client: &Client) -> SourceLocation {
+    client.exits_after.as_ref().map_or_else(|| client.source.location(1), |exit| exit.location.clone())
 }
 
 fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
@@ -284,7 +302,7 @@ fn repeating_client(client: &Client, variant: &Variant) -> Option<Risk> {
                   that write the role and its policies.";
     let id = format!("{}:{}", risk.id, client.id);
     let evidence = vec![run.join("report.html")];
-    Some(Risk { id, evidence, advice: Some(advice.to_owned()), ..risk.at([client.source.place(1)]) })
+    Some(Risk { id, evidence, advice: Some(advice.to_owned()), ..risk.at([client.source.location(1)]) })
 }
 
 /// A client that is down for longer than the cluster, but needs no person.
@@ -303,7 +321,7 @@ fn returning_client(client: &Client, variant: &Variant, forecast: &Forecast) -> 
         (format!("delivers old secrets for {} after {}", duration(longest_s), subjects(&lags)), lags)
     };
     let risk = Risk::new(Code::ClientFails, Harm::Outage, format!("{} {what}.", client.name()));
-    Some(Risk { id: client_risk(&client.id), ..risk.at([client_place(client)]).seen_in(&costs) })
+    Some(Risk { id: client_risk(&client.id), ..risk.at([client_location(client)]).seen_in(&costs) })
 }
 
 /// A failover is a risk if it breaks a promise, is costly, or is slower than the files need it to be.
@@ -311,7 +329,7 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let deployment = &variant.deployment;
     let ends_by_itself = |cost: &&EventCost| {
         describe(cost.event).is_failover
-            && variant.readings(cost.event).iter().any(|run| run.entrance.lasting_share == 0.0)
+            && variant.readings(cost.event).iter().any(|run| run.ingress.lasting_share == 0.0)
     };
     let costs: Vec<_> = forecast.events.iter().filter(ends_by_itself).collect();
     let limit_s = deployment.promises.failover.map(|limit| limit.0.as_secs_f64());
@@ -319,10 +337,10 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let shown = too_slow.or(costs.first())?;
     let fixes = vaultquake_intake::fixes(deployment).into_iter();
     let is_about_it = |kind: &FixKind| matches!(kind, FixKind::FasterElection | FixKind::BalancerChecks);
-    let places: Vec<_> = fixes.filter(|fix| is_about_it(&fix.kind)).map(|fix| fix.place).collect();
+    let locations: Vec<_> = fixes.filter(|fix| is_about_it(&fix.kind)).map(|fix| fix.location).collect();
     let month_s: f64 = costs.iter().map(|cost| cost.per_month * cost.measured_s.typical).sum();
     let has_cause = deployment.findings.iter().any(|finding| finding.code == Code::SlowFailover);
-    let can_be_faster = (has_cause || !places.is_empty()) && shown.measured_s.typical >= FAST_FAILOVER_S;
+    let can_be_faster = (has_cause || !locations.is_empty()) && shown.measured_s.typical >= FAST_FAILOVER_S;
     if too_slow.is_none() && !can_be_faster && month_s < BUDGET_SHARE_MIN * forecast.budget_s {
         return None;
     }
@@ -338,8 +356,9 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let bound = if shown.is_upper_bound { " at most, measured on an overloaded machine" } else { "" };
     let what = format!("{subject} stops requests {} for {outage}{bound}. {consequence}", forecast.route);
     let harm = if too_slow.is_some() { Harm::BreaksPromise } else { Harm::Outage };
-    let places = if places.is_empty() { vec![deployment.server.storage_place.clone()] } else { places };
-    Some(Risk { month_s, ..Risk::new(Code::SlowFailover, harm, what).at(places).seen_in(&costs) })
+    let locations =
+        if locations.is_empty() { vec![deployment.server.storage_location.clone()] } else { locations };
+    Some(Risk { month_s, ..Risk::new(Code::SlowFailover, harm, what).at(locations).seen_in(&costs) })
 }
 
 /// No setting makes a failover much faster than this.
@@ -372,7 +391,7 @@ fn unpaged(deployment: &Deployment, forecast: &Forecast) -> Option<Risk> {
     if monitoring.value() == Some(&Monitoring::None) {
         let what = "Nothing monitors the cluster, so an outage pages nobody.".to_owned();
         return Some(
-            Risk::new(Code::OutagePagesNobody, Harm::Unnoticed, what).at(monitoring.place().cloned()),
+            Risk::new(Code::OutagePagesNobody, Harm::Unnoticed, what).at(monitoring.location().cloned()),
         );
     }
     let costs: Vec<_> = forecast.events.iter().filter(|cost| cost.paged == Some(Paged::Nobody)).collect();
@@ -381,5 +400,5 @@ fn unpaged(deployment: &Deployment, forecast: &Forecast) -> Option<Risk> {
         "{} pages nobody, even if it lasts longer than your rules wait.",
         capitalised(&subjects(&costs))
     );
-    Some(Risk::new(Code::OutagePagesNobody, Harm::Unnoticed, what).at([file.place(1)]).seen_in(&costs))
+    Some(Risk::new(Code::OutagePagesNobody, Harm::Unnoticed, what).at([file.location(1)]).seen_in(&costs))
 }

@@ -18,7 +18,7 @@ use crate::violations;
 use crate::words::listed;
 use vaultquake_configcheck::Severity;
 use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_intake::{Code, Finding, Harm, Place};
+use vaultquake_intake::{Code, Finding, Harm, SourceLocation};
 use vaultquake_rules::guesses_of;
 
 /// The findings that only make a failover longer.
@@ -43,7 +43,7 @@ pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> V
             .iter_mut()
             .find(|risk| !foreseen::stands_alone(&read, variant) && explains(&read, risk))
         {
-            add_places(risk, &read.places);
+            add_locations(risk, &read.locations);
             if read.harm <= risk.harm {
                 risk.stands_for.push(finding.clone());
             }
@@ -54,7 +54,7 @@ pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> V
         } else if let Some(risk) =
             risks[measured..].iter_mut().find(|risk| risk.what == read.what && risk.guesses == read.guesses)
         {
-            add_places(risk, &read.places);
+            add_locations(risk, &read.locations);
         } else {
             let alike = risks.iter().filter(|risk| risk.code == read.code).count();
             let id = if alike == 0 { read.id.clone() } else { format!("{}#{}", read.id, alike + 1) };
@@ -74,7 +74,7 @@ pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> V
 /// Advice about a boot script says what applying it does to running nodes.
 fn warn_of_edit(risk: &mut Risk, variant: &Variant) {
     let notes = &variant.deployment.operations.notes;
-    let warning = risk.places.iter().find_map(|place| notes.edit_warning(place));
+    let warning = risk.locations.iter().find_map(|location| notes.edit_warning(location));
     // The advice against that very effect edits no script.
     if let (Some(advice), Some(warning)) = (&mut risk.advice, warning)
         && risk.code != Code::NodesGoTogether
@@ -105,8 +105,10 @@ pub fn accept<'e>(risks: &mut [Risk], entries: &'e [AcceptedFinding]) -> Vec<&'e
 
 /// Whether the drill that can show what was read has shown this risk, and both are about the same file.
 fn explains(read: &Risk, measured: &Risk) -> bool {
-    let shares_a_file =
-        read.places.iter().any(|place| measured.places.iter().any(|other| place.file == other.file));
+    let shares_a_file = read
+        .locations
+        .iter()
+        .any(|location| measured.locations.iter().any(|other| location.file == other.file));
     let is_shown = read.shown_by.is_some_and(|event| measured.events.contains(&event))
         || (read.code, measured.code) == (Code::SealWithoutToken, Code::FileDoesNotWork);
     let fits = SLOW_BY_FILES.contains(&read.code) == (measured.code == Code::SlowFailover);
@@ -122,7 +124,7 @@ impl From<&Finding> for Risk {
             harm: finding.harm,
             what: finding.what.clone(),
             causes: Vec::new(),
-            places: finding.places(),
+            locations: finding.locations(),
             events: Vec::new(),
             evidence: Vec::new(),
             month_s: 0.0,
@@ -146,10 +148,10 @@ fn question(guesses: &[String]) -> Option<String> {
     }
 }
 
-fn add_places(risk: &mut Risk, places: &[Place]) {
-    for place in places {
-        if !risk.places.contains(place) {
-            risk.places.push(place.clone());
+fn add_locations(risk: &mut Risk, locations: &[SourceLocation]) {
+    for location in locations {
+        if !risk.locations.contains(location) {
+            risk.locations.push(location.clone());
         }
     }
 }
@@ -165,7 +167,7 @@ impl Risk {
     }
 
     pub fn as_finding(&self) -> Finding {
-        let mut finding = Finding::of_harm(self.code, self.harm, self.in_words()).at(self.places.clone());
+        let mut finding = Finding::of_harm(self.code, self.harm, self.describe()).at(self.locations.clone());
         if self.question.is_some() {
             finding.severity = Severity::Note;
         }
@@ -173,13 +175,13 @@ impl Risk {
         Finding {
             object: self.object.clone(),
             accepted: self.accepted.clone(),
-            why: self.causes.join(" "),
+            reason: self.causes.join(" "),
             ..finding
         }
     }
 
-    pub fn at(mut self, places: impl IntoIterator<Item = Place>) -> Self {
-        add_places(&mut self, &places.into_iter().collect::<Vec<_>>());
+    pub fn at(mut self, locations: impl IntoIterator<Item = SourceLocation>) -> Self {
+        add_locations(&mut self, &locations.into_iter().collect::<Vec<_>>());
         self
     }
 

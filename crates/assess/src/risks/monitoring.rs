@@ -21,13 +21,14 @@ pub fn risks(variant: &Variant) -> Vec<Risk> {
         let (run, failure) = seen[0];
         let job = if failure.file.ends_with(SCRAPE_FILE) { rules.scrape.as_ref() } else { None };
         let alert = rules.alerts.iter().find(|alert| failure.what.contains(&format!(" {} ", alert.value.0)));
-        let place = job.map(|job| &job.place).or(alert.or(rules.alerts.first()).map(|alert| &alert.place));
+        let location =
+            job.map(|job| &job.location).or(alert.or(rules.alerts.first()).map(|alert| &alert.location));
         let what = format!("{}.", capitalised(&failure.what));
         risks.push(Risk {
             id: format!("monitoring#{}", risks.len() + 1),
             causes: vec![format!("The cause: {}.", failure.cause.trim_end_matches(['.', ' ']))],
             evidence: vec![run.join("report.html")],
-            ..Risk::new(Code::FileDoesNotWork, Harm::Unnoticed, what).at(place.cloned())
+            ..Risk::new(Code::FileDoesNotWork, Harm::Unnoticed, what).at(location.cloned())
         });
     }
     risks

@@ -33,7 +33,7 @@ fn lost_data_ranks_before_what_needs_a_person_and_that_before_a_slow_failover() 
             let failure = Some(ClientFailure::Exited);
             reading.clients.push(ClientResult { id: id.clone(), failure, ..ClientResult::default() });
         }
-        Event::NodeSealed => reading.entrance.lasting_share = 0.3,
+        Event::NodeSealed => reading.ingress.lasting_share = 0.3,
         _ => {}
     });
     assert_eq!(
@@ -47,7 +47,7 @@ fn a_route_is_not_blamed_for_a_cluster_that_does_not_serve() {
     let found = measured(&variant(&SOUND), |event, reading| {
         if event == Event::LeaderLost {
             reading.direct.lasting_share = 1.0;
-            reading.entrance.lasting_share = 1.0;
+            reading.ingress.lasting_share = 1.0;
         }
     });
     assert_eq!(found, ["no-failover"]);

@@ -4,7 +4,7 @@ use crate::assessment::{Risk, Standing, Topic};
 use crate::statements::Statements;
 use crate::variant::Variant;
 use crate::words::{about, capitalised, duration};
-use vaultquake_intake::running::{LeaseGrowth, Record, api_place};
+use vaultquake_intake::running::{LeaseGrowth, Record, api_location};
 use vaultquake_intake::{Code, Harm, LEASES_MAX};
 use vaultquake_model::{Fill, Span, thousands};
 
@@ -85,7 +85,7 @@ impl<'r> Growth<'r> {
             };
             text += &format!(" {}", capitalised(&clause));
             if days < SOON_DAYS && observed >= TREND_MIN {
-                let risk = Risk::new(code, harm, capitalised(&clause)).at([api_place(&record.address)]);
+                let risk = Risk::new(code, harm, capitalised(&clause)).at([api_location(&record.address)]);
                 statements.risks.push(Risk { id: format!("{}-soon", risk.id), ..risk });
             }
         }

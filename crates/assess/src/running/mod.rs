@@ -12,7 +12,7 @@ use crate::variant::Variant;
 use crate::words::{about, duration};
 use growth::Growth;
 use jiff::{SignedDuration, Timestamp};
-use vaultquake_intake::running::{Record, api_place};
+use vaultquake_intake::running::{Record, api_location};
 use vaultquake_intake::{Code, Event, Harm};
 use vaultquake_model::{Product, counted};
 
@@ -85,7 +85,7 @@ fn state_size(variant: &Variant, record: &Record, growth: &Growth, statements: &
             events: vec![Event::Takeover],
             causes: vec![format!("It serves {} after its election.", duration(takeover.serves_s))],
             ..Risk::new(Code::SlowTakeover, harm, what)
-                .at([api_place("sys/metrics")])
+                .at([api_location("sys/metrics")])
                 .advising(crate::logged_growth::FEWER_LEASES)
         });
     }

@@ -4,7 +4,7 @@ use crate::assessment::{Forecast, Past, PastIncident, Risk, Standing, Topic};
 use crate::rates::MONTH_S;
 use crate::statements::Statements;
 use crate::words::{availability, duration, listed};
-use vaultquake_intake::running::{History, Incident, Record, api_place};
+use vaultquake_intake::running::{History, Incident, Record, api_location};
 use vaultquake_intake::{Code, Harm};
 use vaultquake_model::counted;
 
@@ -28,7 +28,7 @@ pub fn unscraped(record: &Record) -> Option<Risk> {
     nodes.extend(leader.map(|name| format!("{name}, which is the leader")));
     nodes.first()?;
     let what = format!("Prometheus gets no metrics from {}.", listed(nodes, "and"));
-    Some(Risk::new(Code::MetricsNotExported, Harm::Unnoticed, what).at([api_place("--prometheus")]).advising(
+    Some(Risk::new(Code::MetricsNotExported, Harm::Unnoticed, what).at([api_location("--prometheus")]).advising(
         "Make every node a target. Prometheus shows on its page of targets why a scrape fails; a node \
          exports nothing while its `prometheus_retention_time` is 0.",
     ))
@@ -90,7 +90,7 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
         );
         statements
             .risks
-            .push(Risk::new(Code::SloMissed, Harm::BreaksPromise, what).at([api_place("--prometheus")]));
+            .push(Risk::new(Code::SloMissed, Harm::BreaksPromise, what).at([api_location("--prometheus")]));
     } else if forecast.month_s.high <= forecast.budget_s
         && forecast.month_s.high + unexplained_s / months > forecast.budget_s
     {

@@ -11,11 +11,13 @@ fn assessed(variant: &Variant, earlier: &[&Record]) -> (Standing, String) {
     let mut statements = Statements::default();
     judge(variant, &forecast, earlier, &mut statements);
     let risks = crate::risks::risks(variant, &forecast, statements.risks);
-    let mut doubts = [crate::doubts::undecided(variant, &variant.not_run()), statements.undecided].concat();
-    doubts.extend(crate::doubts::unmeasured(variant, &risks));
-    doubts.extend(crate::differences::doubt(&crate::differences::list(variant, &[])));
+    let mut uncertainties =
+        [crate::uncertainties::undecided(variant, &variant.not_run()), statements.undecided].concat();
+    uncertainties.extend(crate::uncertainties::unmeasured(variant, &risks));
+    uncertainties.extend(crate::differences::uncertainty_of(&crate::differences::list(variant, &[])));
     let sheet = variant.deployment.facts.sheet();
-    let standing = crate::conclusion::conclude(&sheet, &forecast, &risks, &doubts, Vec::new()).standing;
+    let standing =
+        crate::conclusion::conclude(&sheet, &forecast, &risks, &uncertainties, Vec::new()).standing;
     (
         standing,
         risks
@@ -27,9 +29,9 @@ fn assessed(variant: &Variant, earlier: &[&Record]) -> (Standing, String) {
 }
 
 #[track_caller]
-fn check(variant: &Variant, earlier: &[&Record], standing: Standing, words: &str) {
-    let (own, text) = assessed(variant, earlier);
-    assert!(own == standing && text.contains(words), "{own:?}: {text}");
+fn check(variant: &Variant, earlier: &[&Record], standing: Standing, expected: &str) {
+    let (assessment, text) = assessed(variant, earlier);
+    assert!(assessment == standing && text.contains(expected), "{assessment:?}: {text}");
 }
 
 #[test]
@@ -61,20 +63,20 @@ fn the_time_that_the_size_adds_can_break_a_promise() {
 
 #[test]
 fn a_disk_that_fills_counts_more_the_longer_that_was_seen() {
-    for (hours, standing, words) in [
+    for (hours, standing, expected) in [
         (7 * 24, Standing::AtRisk, "is full in 7 days"),
         (24, Standing::Undecided, "is full in 24 h"),
         (1, Standing::OnTrack, "no trend"),
     ] {
         let mut old = record("used_mib: 900", "used_mib: 0");
         old.collected_at -= SignedDuration::from_hours(hours);
-        check(&running(record("9000", "900")), &[&old], standing, words);
+        check(&running(record("9000", "900")), &[&old], standing, expected);
     }
 }
 
 #[test]
 fn a_past_that_is_worse_than_the_forecast_counts() {
-    for (outage, standing, words) in [
+    for (outage, standing, expected) in [
         ("15s", Standing::OnTrack, "the forecast gives 99.999 %"),
         ("43m", Standing::Undecided, "does not explain 43 min"),
         ("2h", Standing::AtRisk, "no leader for 2 h"),
@@ -85,9 +87,9 @@ fn a_past_that_is_worse_than_the_forecast_counts() {
              incidents: [{{ at: \"2026-05-02T00:00:00Z\", event: leader-lost, outage: {outage} }}] \
              }}\nunknown:"
         );
-        check(&running(record("unknown:", &history)), &[], standing, words);
+        check(&running(record("unknown:", &history)), &[], standing, expected);
         let blind = record("unknown:", &history.replace("doubtful: 0s", "doubtful: 1h"));
-        check(&running(blind), &[], standing.max(Standing::Undecided), words);
+        check(&running(blind), &[], standing.max(Standing::Undecided), expected);
         if outage == "2h" {
             let hung = record("unknown:", &history.replace("leader-lost", "leader-hung"));
             check(&running(hung), &[], Standing::Undecided, "For another 2 h");

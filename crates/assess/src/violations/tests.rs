@@ -54,7 +54,7 @@ fn judged(variant: &Variant, accepted: &str) -> (Standing, Vec<Excuse>) {
         &sheet,
         &forecast,
         &risks,
-        &doubts(&variant.violations, &risks),
+        &uncertainties_of(&variant.violations, &risks),
         variant.violations.excused(),
     );
     (conclusion.standing, conclusion.excuses.iter().map(|used| used.excuse).collect())

@@ -43,7 +43,7 @@ pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
     }
     let report = Report { options, release, stale: accepted.apply(&mut checked.findings), checked, trial };
     match options.format {
-        CheckFormat::Text => outln!("{}", report.in_words()),
+        CheckFormat::Text => outln!("{}", report.describe()),
         CheckFormat::Json => outln!("{:#}", report.as_json(&texts)),
         CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
     }

@@ -21,7 +21,7 @@ impl Report<'_> {
         self.checked.findings.iter().filter(|it| it.is_problem()).count()
     }
 
-    pub fn in_words(&self) -> String {
+    pub fn describe(&self) -> String {
         let findings = self.checked.findings.iter().map(Finding::to_string);
         let remarks = self.remarks().into_iter().map(|(_, remark)| remark + "\n");
         findings.chain(remarks).chain([self.headline()]).collect()
@@ -30,22 +30,22 @@ impl Report<'_> {
     fn remarks(&self) -> Vec<(Severity, String)> {
         let unknown = self.checked.unknown.iter().map(|it| format!("unknown: {it}"));
         let notes =
-            unknown.chain(self.unverified_in_words()).chain([format!("server: {}", self.trial_in_words())]);
+            unknown.chain(self.describe_unverified()).chain([format!("server: {}", self.describe_trial())]);
         let stale = self.stale.iter().map(|entry| (Severity::Warning, entry.stale_remark()));
         notes.map(|note| (Severity::Note, note)).chain(stale).collect()
     }
 
     /// One line for each reason.
-    fn unverified_in_words(&self) -> Vec<String> {
+    fn describe_unverified(&self) -> Vec<String> {
         let value = |it: &Unverified| format!("{} ({}:{})", it.name, it.file.display(), it.line);
         let line = |values: &[Unverified]| {
             let names: Vec<_> = values.iter().map(value).collect();
-            format!("not verified: {}: {}", names.join(", "), values[0].doubt.reason())
+            format!("not verified: {}: {}", names.join(", "), values[0].uncertainty.reason())
         };
-        self.checked.unverified.chunk_by(|a, b| a.doubt == b.doubt).map(line).collect()
+        self.checked.unverified.chunk_by(|a, b| a.uncertainty == b.uncertainty).map(line).collect()
     }
 
-    fn trial_in_words(&self) -> String {
+    fn describe_trial(&self) -> String {
         match &self.trial {
             Trial::Accepted => {
                 "started in a sandbox, was initialised and unsealed, and became active".to_owned()
@@ -96,7 +96,7 @@ impl Report<'_> {
     }
 
     pub fn as_json(&self, texts: &[ConfigText]) -> Value {
-        let unverified = |Unverified { file, line, name, doubt }: &Unverified| json!({ "file": file.to_string_lossy(), "line": line, "option": name.trim_matches('`'), "why": doubt.reason() });
+        let unverified = |Unverified { file, line, name, uncertainty }: &Unverified| json!({ "file": file.to_string_lossy(), "line": line, "option": name.trim_matches('`'), "why": uncertainty.reason() });
         let result = match self.trial {
             Trial::Accepted => "accepted",
             Trial::Refused => "refused",
@@ -114,7 +114,7 @@ impl Report<'_> {
             "stale": self.stale.iter().map(AcceptedFinding::as_json).collect::<Vec<_>>(),
             "values": self.checked.values,
             "unverified": self.checked.unverified.iter().map(unverified).collect::<Vec<_>>(),
-            "start": { "result": result, "what": self.trial_in_words() },
+            "start": { "result": result, "what": self.describe_trial() },
         })
     }
 }

@@ -36,17 +36,17 @@ fn checked(
     // Those entries are for `assess`, and so not stale.
     accepted.findings.retain(|entry| !Code::ASSESSMENT.contains(&entry.code));
     let values = options.values.as_deref().map(ValuesFile::read).transpose().map_err(usage)?;
-    let place = &options.place;
+    let location = &options.location;
     let resources = match options.file.as_deref() {
-        Some(file) => from_file(file, place.namespace.as_deref()).map_err(usage)?,
+        Some(file) => from_file(file, location.namespace.as_deref()).map_err(usage)?,
         None => read_live()?,
     };
-    let installation = Installation::find(&resources, place.statefulset.as_deref()).map_err(usage)?;
+    let installation = Installation::find(&resources, location.statefulset.as_deref()).map_err(usage)?;
     let file = options.file.as_deref().filter(|file| *file != Path::new("-"));
     let mut checked = check::check(&installation);
     for finding in &mut checked.findings {
         let origin = finding.object.as_ref().and_then(|object| resources.origin(object.kind, &object.name));
-        finding.place = match (&values, file) {
+        finding.location = match (&values, file) {
             (Some(values), _) => Some((values.path.clone(), values.line_of(finding))),
             (None, Some(file)) => Some((file.to_owned(), origin.map_or(1, |origin| origin.line))),
             (None, None) => origin.and_then(|origin| Some((origin.template.as_ref()?.into(), 1))),
@@ -54,7 +54,7 @@ fn checked(
     }
     let report = Report { installation, stale: accepted.apply(&mut checked.findings), checked };
     match options.format {
-        CheckFormat::Text => outln!("{}", report.in_words()),
+        CheckFormat::Text => outln!("{}", report.describe()),
         CheckFormat::Json => outln!("{:#}", report.as_json()),
         CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
     }

@@ -37,7 +37,7 @@ impl Report<'_> {
         unknown.chain(not_checked).chain(stale).collect()
     }
 
-    pub fn in_words(&self) -> String {
+    pub fn describe(&self) -> String {
         let it = &self.installation;
         let product = it.product.title();
         let pods = it.replicas();

@@ -27,7 +27,7 @@ impl ValuesFile {
             lines.iter().skip(1).take_while(|it| it.trim().is_empty() || indent(it) > indent(lines[0]));
         let offset = match finding.fix.changes.first() {
             Some(Change::Configure { edit: Edit::Described { line: Some(line), .. }, .. }) => Some(*line),
-            _ => finding.place.as_ref().map(|(_, line)| *line),
+            _ => finding.location.as_ref().map(|(_, line)| *line),
         };
         line + offset.filter(|offset| is_there && *offset <= inside.count()).unwrap_or(0)
     }

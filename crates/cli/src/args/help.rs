@@ -83,7 +83,9 @@ pub fn command() -> Command {
         let added =
             added.into_iter().filter(|(names, _)| names.contains(&&*name)).map(|(_, arg)| arg.clone());
         let command = command.next_help_heading(None).args(added);
-        let Some((_, common)) = COMMON_OPTIONS.iter().find(|(own, _)| *own == name) else { return command };
+        let Some((_, common)) = COMMON_OPTIONS.iter().find(|(candidate, _)| *candidate == name) else {
+            return command;
+        };
         command.mut_args(|arg| {
             let is_common = arg.is_positional() || common.contains(&arg.get_id().as_str());
             arg.hide_short_help(!is_common)
@@ -110,11 +112,14 @@ fn by_task(cli: &Command, tasks: &[(&str, &[&str])]) -> String {
 
 /// What the command line asks of the output.
 pub fn output(matches: &ArgMatches) -> Output {
-    let Some((name, own)) = matches.subcommand() else { return Output::default() };
-    let is_set = |id| matches!(own.try_get_one::<bool>(id), Ok(Some(true)));
-    let format = own.try_get_one::<String>(JSON).ok().flatten();
-    let of_assess =
-        if name == "assess" { own.try_get_one::<CheckFormat>("format").ok().flatten() } else { None };
+    let Some((name, matches_of_command)) = matches.subcommand() else { return Output::default() };
+    let is_set = |id| matches!(matches_of_command.try_get_one::<bool>(id), Ok(Some(true)));
+    let format = matches_of_command.try_get_one::<String>(JSON).ok().flatten();
+    let of_assess = if name == "assess" {
+        matches_of_command.try_get_one::<CheckFormat>("format").ok().flatten()
+    } else {
+        None
+    };
     Output {
         is_json: format.is_some_and(|it| it == "json")
             || is_set("json")
@@ -131,24 +136,25 @@ mod tests {
     fn every_command_has_a_task_and_its_short_help_fits_a_screen() {
         let mut cli = command();
         assert!(cli.render_help().to_string().lines().count() <= 24);
-        for own in cli.get_subcommands_mut().filter(|it| !it.is_hide_set() && it.get_name() != "help") {
-            let name = own.get_name().to_owned();
+        for subcommand in cli.get_subcommands_mut().filter(|it| !it.is_hide_set() && it.get_name() != "help")
+        {
+            let name = subcommand.get_name().to_owned();
             assert!(TASKS.iter().any(|(_, names)| names.contains(&&*name)), "{name}");
-            let help = own.render_help().to_string();
+            let help = subcommand.render_help().to_string();
             assert!(help.lines().count() <= 40, "{help}");
         }
     }
 
     #[test]
     fn the_old_and_the_new_spelling_ask_for_json() {
-        for words in [
+        for arguments in [
             &["compare", "a", "b", "--json"][..],
             &["compare", "a", "b", "--format", "json"],
             &["doctor", "--format=json"],
         ] {
             assert!(
-                output(&command().get_matches_from([&["vaultquake"], words].concat())).is_json,
-                "{words:?}"
+                output(&command().get_matches_from([&["vaultquake"], arguments].concat())).is_json,
+                "{arguments:?}"
             );
         }
     }

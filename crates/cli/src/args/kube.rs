@@ -12,7 +12,7 @@ pub enum KubeCommand {
     /// Remove the pods, account and network cuts that killed runs left in a namespace
     Clean {
         #[command(flatten)]
-        place: KubeLocation,
+        location: KubeLocation,
         /// A node that a killed run has drained, to let pods start there again; can be repeated
         #[arg(long, value_name = "NODE")]
         drain: Vec<String>,

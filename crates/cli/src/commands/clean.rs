@@ -42,10 +42,10 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
         })),
     };
     let below = if cluster.is_some() { Vec::new() } else { folders_of_runs(folder) };
-    for place in below {
+    for subfolder in below {
         outln!(
             "{0}: not searched, and it holds runs of its own; name this folder to clean them",
-            place.display()
+            subfolder.display()
         );
     }
     match cleaned {
@@ -64,7 +64,8 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
 /// The folders directly below this one that hold run folders, as that of a suite does.
 fn folders_of_runs(folder: &Path) -> Vec<PathBuf> {
     let below = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let holds_runs = |place: &PathBuf| find_run_folders(place).iter().any(|run| run.run_json().is_file());
+    let holds_runs =
+        |subfolder: &PathBuf| find_run_folders(subfolder).iter().any(|run| run.run_json().is_file());
     let mut found: Vec<_> = below.filter(holds_runs).collect();
     found.sort();
     found
@@ -93,12 +94,13 @@ fn report(cleaned: &[Cleaned], elsewhere: &str) -> Exit {
         outln!("nothing was left to clean");
     }
     for one in cleaned {
-        let place = one.folder.as_ref().map_or(elsewhere.to_owned(), |folder| folder.display().to_string());
+        let location =
+            one.folder.as_ref().map_or(elsewhere.to_owned(), |folder| folder.display().to_string());
         if one.alive {
-            outln!("{place}: still active, not touched");
+            outln!("{location}: still active, not touched");
         }
-        one.did.iter().for_each(|text| outln!("{place}: {text}"));
-        one.trouble.iter().for_each(|text| errln!("{place}: {text}"));
+        one.did.iter().for_each(|text| outln!("{location}: {text}"));
+        one.trouble.iter().for_each(|text| errln!("{location}: {text}"));
     }
     if cleaned.iter().all(|one| one.trouble.is_empty()) { Exit::Pass } else { Exit::Trouble }
 }

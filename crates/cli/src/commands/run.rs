@@ -93,8 +93,8 @@ mod tests {
         let suite = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/nightly.yaml");
         let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/failover/leader-kill.yaml");
         let of = |more: &[&str]| {
-            let words = ["vaultquake", "run"].iter().chain(more);
-            let Command::Run(args) = Cli::parse_from(words).command else { panic!() };
+            let arguments = ["vaultquake", "run"].iter().chain(more);
+            let Command::Run(args) = Cli::parse_from(arguments).command else { panic!() };
             run(*args)
         };
         for more in [

@@ -30,12 +30,12 @@ impl RequestParts<'_> {
             to.extend_from_slice(part.as_bytes());
         }
         let json = if method == "PATCH" { "application/merge-patch+json" } else { JSON };
-        let own = [
+        let fixed_headers = [
             (HOST, Some(host.as_bytes())),
             (TOKEN, token.map(str::as_bytes)),
             (CONTENT_TYPE, (headers.is_none() && !body.is_empty()).then_some(json.as_bytes())),
         ];
-        for (name, value) in &own {
+        for (name, value) in &fixed_headers {
             if let Some(value) = value
                 && !carried.contains_key(name)
             {

@@ -79,9 +79,9 @@ impl NodeFolder {
     }
 
     pub fn disk(&self, disk: Disk) -> Result<Arc<MountedDisk>, ClusterError> {
-        let own = self.disks.iter().find(|(kind, _)| *kind == disk);
+        let disk_folder = self.disks.iter().find(|(kind, _)| *kind == disk);
         let no_own = || format!("{} has no disk of its own", self.on(disk).display());
-        own.map(|(_, disk)| disk.clone()).ok_or_else(|| ClusterError::NotApplicable(no_own()))
+        disk_folder.map(|(_, disk)| disk.clone()).ok_or_else(|| ClusterError::NotApplicable(no_own()))
     }
 
     /// Fills one of the node's own disks.

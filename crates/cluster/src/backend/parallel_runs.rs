@@ -47,10 +47,10 @@ impl ParallelRuns {
     }
 
     /// The process ids of the servers of all other clusters.
-    pub fn pids_beside(&self, own: &Arc<dyn Cluster>) -> Vec<u32> {
+    pub fn pids_beside(&self, this_cluster: &Arc<dyn Cluster>) -> Vec<u32> {
         // Collected outside the lock: if a cluster is dropped here, it ends its processes.
         let clusters: Vec<_> = self.clusters.lock().unwrap().iter().filter_map(Weak::upgrade).collect();
-        let others = clusters.iter().filter(|other| !Arc::ptr_eq(other, own));
+        let others = clusters.iter().filter(|other| !Arc::ptr_eq(other, this_cluster));
         others.flat_map(|other| other.pids()).collect()
     }
 }

@@ -87,17 +87,17 @@ mod tests {
     #[tokio::test]
     async fn wiping_leaves_an_empty_folder() {
         let folder = tempfile::tempdir().unwrap();
-        let place =
+        let store =
             DataDir { node: NodeId::new("n1"), data: folder.path().to_owned(), raft_addr: "h:1".into() };
         fs::create_dir_all(folder.path().join("raft/snapshots")).unwrap();
         fs::write(folder.path().join("raft/raft.db"), "12345").unwrap();
-        place.write_recovery_file(std::slice::from_ref(&place)).unwrap();
-        let peers = fs::read_to_string(place.recovery_file()).unwrap();
+        store.write_recovery_file(std::slice::from_ref(&store)).unwrap();
+        let peers = fs::read_to_string(store.recovery_file()).unwrap();
         assert_eq!(peers, r#"[{"address":"h:1","id":"n1","non_voter":false}]"#);
         let held = Contents { files: 2, bytes: 5 + peers.len() as u64 };
-        assert_eq!(place.wipe().await.unwrap(), held);
-        assert_eq!((place.held().await.unwrap(), folder.path().is_dir()), (Contents::default(), true));
+        assert_eq!(store.wipe().await.unwrap(), held);
+        assert_eq!((store.held().await.unwrap(), folder.path().is_dir()), (Contents::default(), true));
         fs::remove_dir(folder.path()).unwrap();
-        assert!(place.wipe().await.is_err(), "what is not there was not wiped");
+        assert!(store.wipe().await.is_err(), "what is not there was not wiped");
     }
 }

@@ -29,7 +29,7 @@ pub async fn make_root_token(client: &Client, unseal_keys: &[String]) -> Result<
     for key in unseal_keys {
         let body = json!({ "nonce": nonce, "key": key });
         let response = client.call(Method::PUT, UPDATE, Some(&body)).await?;
-        if !response.is_success() && OF_WRONG_KEYS.iter().any(|words| response.errors().contains(words)) {
+        if !response.is_success() && OF_WRONG_KEYS.iter().any(|phrase| response.errors().contains(phrase)) {
             // Unseal keys have opened the node by now, so the user sees this only of recovery keys.
             let reason = format!("the node does not accept these recovery keys: {}", response.errors());
             return Err(BootstrapError::WrongKeys(reason));

@@ -25,8 +25,8 @@ impl Activity {
     /// `None` if the process has ended.
     pub fn sample(pid: u32, log: Option<&Path>) -> Option<Self> {
         let process = Path::new("/proc").join(pid.to_string());
-        let own = stat(&process)?;
-        let ticks: u32 = own.get(11..13)?.iter().filter_map(|ticks| ticks.parse::<u32>().ok()).sum();
+        let fields = stat(&process)?;
+        let ticks: u32 = fields.get(11..13)?.iter().filter_map(|ticks| ticks.parse::<u32>().ok()).sum();
         let io = fs::read_to_string(process.join("io")).unwrap_or_default();
         let on_disk = io.lines().filter_map(|line| line.split_once(": "));
         let on_disk = on_disk.filter(|(name, _)| matches!(*name, "read_bytes" | "write_bytes"));

@@ -33,7 +33,7 @@ pub struct HealthCount {
     pub problems: Vec<String>,
 }
 
-enum Seen {
+enum NodeState {
     Serves {
         is_active: bool,
         cluster_id: Value,
@@ -59,9 +59,9 @@ impl NodeHealth {
         let mut problems = Vec::new();
         for ((id, _), seen) in self.nodes.iter().zip(&seen) {
             match seen {
-                Seen::RateLimited => return None,
-                Seen::Unhealthy(reason) => problems.push(format!("{id} {reason}")),
-                Seen::Serves { is_active, cluster_id, listed } => {
+                NodeState::RateLimited => return None,
+                NodeState::Unhealthy(reason) => problems.push(format!("{id} {reason}")),
+                NodeState::Serves { is_active, cluster_id, listed } => {
                     serving.push((id, cluster_id));
                     if *is_active {
                         active.push((cluster_id, *listed));
@@ -80,23 +80,25 @@ impl NodeHealth {
         Some(HealthCount { healthy: listed.unwrap_or(members.len()), problems })
     }
 
-    async fn query(&self, client: &LoadClient) -> Seen {
+    async fn query(&self, client: &LoadClient) -> NodeState {
         let get = async |path: &str, token: Option<&str>| {
             let name = path.split('?').next().unwrap_or(path);
             match client.get(path, token, DEADLINE).await {
                 Ok(response) if response.status == 200 => {
                     Ok(serde_json::from_slice::<Value>(&response.body).unwrap_or_default())
                 }
-                Ok(response) if response.status == RATE_LIMITED => Err(Seen::RateLimited),
-                Ok(response) => Err(Seen::Unhealthy(format!("responds to {name} with {}", response.status))),
-                Err(_) => Err(Seen::Unhealthy(format!("does not respond to {name}"))),
+                Ok(response) if response.status == RATE_LIMITED => Err(NodeState::RateLimited),
+                Ok(response) => {
+                    Err(NodeState::Unhealthy(format!("responds to {name} with {}", response.status)))
+                }
+                Err(_) => Err(NodeState::Unhealthy(format!("does not respond to {name}"))),
             }
         };
         let path = if self.lists_standbys { "sys/ha-status" } else { "auth/token/lookup-self" };
         let seen = async {
             let health = get(HEALTH_CHECK, None).await?;
             let served = get(path, Some(&self.token)).await?;
-            Ok(Seen::Serves {
+            Ok(NodeState::Serves {
                 is_active: health["standby"] == false,
                 cluster_id: health["cluster_id"].clone(),
                 listed: served["data"]["nodes"].as_array().map(Vec::len),

@@ -56,11 +56,11 @@ pub(crate) async fn form_from(
     }
     let saved = saved.zip(cluster.nodes().first().and_then(|first| cluster.store(&first.id)));
     let reused = match &saved {
-        Some((saved, place)) if saved.exists() => {
+        Some((saved, store)) if saved.exists() => {
             let began = Instant::now();
-            tracing::info!("restoring the saved storage of {}", place.node);
-            let access = saved.restore(place).await?;
-            progress.step(&format!("start {} with saved storage", place.node), began.elapsed());
+            tracing::info!("restoring the saved storage of {}", store.node);
+            let access = saved.restore(store).await?;
+            progress.step(&format!("start {} with saved storage", store.node), began.elapsed());
             Some(access)
         }
         _ => None,
@@ -130,8 +130,8 @@ async fn form_with(
         (None, None) => return Err(no_node()),
         (None, Some(first)) => {
             let access = initialise_quickly(cluster, first, seal, quick, progress).await?;
-            if let Some((saved, place)) = saved {
-                save_storage(cluster, first, &access, saved, place, progress).await?;
+            if let Some((saved, store)) = saved {
+                save_storage(cluster, first, &access, saved, store, progress).await?;
             }
             access
         }
@@ -147,14 +147,14 @@ async fn save_storage(
     first: &Node,
     access: &Credentials,
     saved: &SavedState,
-    place: &DataDir,
+    store: &DataDir,
     progress: &dyn Progress,
 ) -> Result<(), BootstrapError> {
     let began = Instant::now();
     unseal(&Client::new(&first.endpoint)?, access, INIT_WITHIN).await?;
     wait_until_active(&Client::new(&first.endpoint)?, INIT_WITHIN).await?;
     cluster.signal(&first.id, Signal::Stop).await?;
-    let kept = saved.save(place, access).await;
+    let kept = saved.save(store, access).await;
     cluster.start(&first.id).await?;
     let step = match kept {
         Ok(()) => format!("save the storage of {} for later runs", first.id),

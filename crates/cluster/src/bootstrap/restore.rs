@@ -39,7 +39,7 @@ enum Stage {
 }
 
 impl Stage {
-    fn words(self) -> String {
+    fn description(self) -> String {
         match self {
             Self::Prepare => "prepare an empty node for the snapshot".to_owned(),
             Self::Upload { sent, bytes, began } if sent < bytes => so_far(sent, bytes, began.elapsed()),
@@ -99,7 +99,7 @@ async fn until_it_hangs(cluster: &dyn Cluster, node: &Node, stage: &Mutex<Stage>
         idle = if is_idle { idle + PROGRESS_EVERY } else { Duration::ZERO };
         let silence = if is_idle { format!(", idle for {} s", idle.as_secs()) } else { String::new() };
         let stage = *stage.lock().unwrap();
-        progress.step(&format!("{}{silence} …", stage.words()), began.elapsed());
+        progress.step(&format!("{}{silence} …", stage.description()), began.elapsed());
     }
 }
 
@@ -159,9 +159,9 @@ async fn restore_once(
     Ok(())
 }
 
-fn has_logged(cluster: &dyn Cluster, node: &Node, words: &str) -> bool {
+fn has_logged(cluster: &dyn Cluster, node: &Node, phrase: &str) -> bool {
     let log = cluster.files(&node.id).log.and_then(|log| read_part(&log, 0, None).ok());
-    log.is_some_and(|log| log.contains(words))
+    log.is_some_and(|log| log.contains(phrase))
 }
 
 /// A node whose only peer is itself.

@@ -75,13 +75,13 @@ impl SavedState {
     }
 
     /// Fills the empty data folder of a node that does not run yet, and returns the keys to that storage.
-    pub async fn restore(&self, place: &DataDir) -> Result<Credentials, BootstrapError> {
+    pub async fn restore(&self, store: &DataDir) -> Result<Credentials, BootstrapError> {
         let folder = self.folder.clone();
-        let place = place.clone();
+        let store = store.clone();
         let restored = blocking(move || {
             let access = serde_json::from_slice(&fs::read(folder.join(ACCESS))?)?;
-            copy_below(&folder.join(STORE), &place.data)?;
-            place.write_recovery_file(std::slice::from_ref(&place))?;
+            copy_below(&folder.join(STORE), &store.data)?;
+            store.write_recovery_file(std::slice::from_ref(&store))?;
             Ok(access)
         });
         restored.await.map_err(cannot("use the saved storage"))
@@ -89,25 +89,25 @@ impl SavedState {
 
     /// Saves the storage of a node that does not run. If another run has saved it meanwhile, that copy is
     /// kept: it is equally good.
-    pub async fn save(&self, place: &DataDir, access: &Credentials) -> Result<(), BootstrapError> {
-        self.save_until(place, access, None).await
+    pub async fn save(&self, store: &DataDir, access: &Credentials) -> Result<(), BootstrapError> {
+        self.save_until(store, access, None).await
     }
 
     /// The same for storage with leases.
     pub async fn save_until(
         &self,
-        place: &DataDir,
+        store: &DataDir,
         access: &Credentials,
         expires: Option<Timestamp>,
     ) -> Result<(), BootstrapError> {
         let folder = self.folder.clone();
-        let place = place.clone();
+        let store = store.clone();
         let access = access.clone();
         let kept = blocking(move || {
             let root = folder.parent().unwrap_or(Path::new("."));
             DirBuilder::new().recursive(true).mode(0o700).create(root)?;
             let part = root.join(format!(".{}", rand::random::<u64>()));
-            let copied = copy_below(&place.data, &part.join(STORE)).and_then(|()| {
+            let copied = copy_below(&store.data, &part.join(STORE)).and_then(|()| {
                 let mut file =
                     OpenOptions::new().write(true).create_new(true).mode(0o600).open(part.join(ACCESS))?;
                 file.write_all(&serde_json::to_vec(&access)?)?;
@@ -137,7 +137,7 @@ mod tests {
     use super::*;
     use std::os::unix::fs::PermissionsExt;
 
-    fn place(data: PathBuf) -> DataDir {
+    fn data_dir(data: PathBuf) -> DataDir {
         DataDir { node: vaultquake_model::NodeId::new("n1"), data, raft_addr: "127.0.0.1:7".to_owned() }
     }
 
@@ -151,7 +151,7 @@ mod tests {
         let fill = Fill { secrets: 1, leases: 2, ..Fill::EMPTY };
         let state = |server, fill| SavedState::of_fill(&root, server, &blueprint, &fill);
         let end = Some(Timestamp::UNIX_EPOCH);
-        state("a", fill).save_until(&place(data), &Credentials::default(), end).await.unwrap();
+        state("a", fill).save_until(&data_dir(data), &Credentials::default(), end).await.unwrap();
         assert!(
             state("a", fill).exists()
                 && !state("b", fill).exists()
@@ -172,20 +172,20 @@ mod tests {
         assert_ne!(saved.folder, SavedState::of(&at("states"), "openbao 2.7.1", &blueprint).folder);
         assert!(!saved.exists());
         let access = Credentials { root_token: "secret".into(), ..Credentials::default() };
-        saved.save(&place(at("old")), &access).await.unwrap();
+        saved.save(&data_dir(at("old")), &access).await.unwrap();
         // Saving a second time changes nothing.
-        saved.save(&place(at("old")), &access).await.unwrap();
+        saved.save(&data_dir(at("old")), &access).await.unwrap();
         let mode = |path: PathBuf| fs::metadata(path).unwrap().permissions().mode() & 0o777;
         assert_eq!((mode(at("states")), mode(saved.folder.join(ACCESS))), (0o700, 0o600));
         assert_eq!(fs::read_dir(at("states")).unwrap().count(), 1, "no unfinished copy is left");
 
         fs::create_dir(at("new")).unwrap();
-        let back = saved.restore(&place(at("new"))).await.unwrap();
+        let back = saved.restore(&data_dir(at("new"))).await.unwrap();
         assert_eq!(back.root_token, "secret");
         assert_eq!(fs::read_to_string(at("new/vault.db")).unwrap(), "store");
         let peers = fs::read_to_string(at("new/raft/peers.json")).unwrap();
         assert!(peers.contains(r#""address":"127.0.0.1:7""#), "{peers}");
         saved.remove();
-        assert!(!saved.exists() && saved.restore(&place(at("new"))).await.is_err());
+        assert!(!saved.exists() && saved.restore(&data_dir(at("new"))).await.is_err());
     }
 }

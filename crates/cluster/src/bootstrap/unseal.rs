@@ -63,7 +63,7 @@ fn is_final(errors: &str) -> bool {
         "duplicate part detected",
         "all parts must be the same length",
     ];
-    OF_WRONG_KEYS.iter().any(|words| errors.contains(words))
+    OF_WRONG_KEYS.iter().any(|phrase| errors.contains(phrase))
 }
 
 /// Whether the node accepted the key that was posted when it already had `before` keys. An error says that

@@ -59,7 +59,8 @@ const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
 impl Engine {
     /// Connects to the engine that the `docker` command would use, and queries its properties.
     pub async fn connect() -> Result<Self, DockerError> {
-        let unreachable = |why: vaultquake_model::error::Error| DockerError::Unreachable { why: why.into() };
+        let unreachable =
+            |reason: vaultquake_model::error::Error| DockerError::Unreachable { why: reason.into() };
         let address = Address::from_environment().map_err(unreachable)?;
         let asked = async {
             let api = address.client()?.negotiate_version().await?;
@@ -68,8 +69,8 @@ impl Engine {
             Ok::<_, bollard::errors::Error>((api, version, info))
         };
         let asked = tokio::time::timeout(ANSWERS_WITHIN, asked).await.map_err(|_| {
-            let why = format!("{} did not answer within {} s", address.text(), ANSWERS_WITHIN.as_secs());
-            DockerError::Unreachable { why }
+            let reason = format!("{} did not answer within {} s", address.text(), ANSWERS_WITHIN.as_secs());
+            DockerError::Unreachable { why: reason }
         })?;
         let (api, version, info) =
             asked.map_err(|error| DockerError::no_connection(&address.text(), &error))?;
@@ -79,11 +80,11 @@ impl Engine {
             version.arch.as_deref().unwrap_or_default()
         );
         if platform != format!("linux/{}", architecture()) {
-            let why = format!(
+            let reason = format!(
                 "it runs containers for {platform}, and this program is for linux/{}",
                 architecture()
             );
-            return Err(DockerError::Unsuitable { why });
+            return Err(DockerError::Unsuitable { why: reason });
         }
         let features = Features::of(&info, is_podman(&version));
         let info = EngineInfo {
@@ -114,7 +115,7 @@ impl Engine {
     pub fn check(&self) -> Result<(), DockerError> {
         match &self.info.unsuitable {
             None => Ok(()),
-            Some(why) => Err(DockerError::Unsuitable { why: why.clone() }),
+            Some(reason) => Err(DockerError::Unsuitable { why: reason.clone() }),
         }
     }
 }

@@ -104,9 +104,8 @@ impl Engine {
         let endpoints = network.iter().map(|(network, address)| (network.clone(), endpoint(*address)));
         let mode = match network {
             Some((network, _)) => network.clone(),
-            None if extras.has_our_network => {
-                RunnerContext::own().map_or("host".into(), |own| format!("container:{}", own.container))
-            }
+            None if extras.has_our_network => RunnerContext::current()
+                .map_or("host".into(), |runner| format!("container:{}", runner.container)),
             None => "none".into(),
         };
         // Podman would copy what the image has there.

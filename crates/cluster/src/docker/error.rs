@@ -57,11 +57,11 @@ impl DockerError {
                 Api::DockerResponseServerError { status_code, .. } => Some(*status_code),
                 _ => None,
             };
-            Self::Failed { doing, why: Self::why(error), status }
+            Self::Failed { doing, why: Self::reason(error), status }
         }
     }
 
-    pub(super) fn why(error: Api) -> String {
+    pub(super) fn reason(error: Api) -> String {
         match error {
             Api::DockerResponseServerError { message, .. } => message,
             error => chain(&error),
@@ -70,18 +70,18 @@ impl DockerError {
 
     /// The error for a failed first connection.
     pub(super) fn no_connection(address: &str, error: &Api) -> Self {
-        let why = format!("{address}: {}", chain(error).trim());
+        let reason = format!("{address}: {}", chain(error).trim());
         let mut source: Option<&(dyn Error + 'static)> = Some(error);
         while let Some(cause) = source {
             let denied = cause
                 .downcast_ref::<io::Error>()
                 .is_some_and(|error| error.kind() == io::ErrorKind::PermissionDenied);
             if denied {
-                return Self::Denied { why };
+                return Self::Denied { why: reason };
             }
             source = cause.source();
         }
-        Self::Unreachable { why }
+        Self::Unreachable { why: reason }
     }
 
     /// The HTTP status of the engine's response, if there was one.

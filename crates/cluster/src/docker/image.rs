@@ -110,15 +110,15 @@ impl Engine {
             return Ok(Image { name: reference.to_owned(), id, is_new: false });
         }
         say(&format!("pulling {reference}"));
-        let no_image = |why: String| DockerError::NoImage { reference: reference.to_owned(), why };
+        let no_image = |reason: String| DockerError::NoImage { reference: reference.to_owned(), why: reason };
         let options =
             CreateImageOptions { from_image: Some(with_tag(reference)), ..CreateImageOptions::default() };
         let mut pulled = self.api.create_image(Some(options), None, None);
         while let Some(step) = pulled.next().await {
             let info: Result<CreateImageInfo, _> = step;
-            let info = info.map_err(|error| no_image(DockerError::why(error)))?;
-            if let Some(why) = info.error_detail.and_then(|detail| detail.message) {
-                return Err(no_image(why));
+            let info = info.map_err(|error| no_image(DockerError::reason(error)))?;
+            if let Some(reason) = info.error_detail.and_then(|detail| detail.message) {
+                return Err(no_image(reason));
             }
         }
         let found = self.find_image(reference).await?;
@@ -148,12 +148,18 @@ impl Engine {
         let asked = tokio::time::timeout(ASKED_WITHIN, self.answer(&plan.name)).await;
         let (_, error) = self.remove_run(&owner.run_id).await;
         let asked = asked.unwrap_or_else(|_| {
-            let why = format!("it did not end within {} s", ASKED_WITHIN.as_secs());
-            Err(DockerError::Failed { doing: format!("run `{program} {argument}`"), why, status: None })
+            let reason = format!("it did not end within {} s", ASKED_WITHIN.as_secs());
+            Err(DockerError::Failed {
+                doing: format!("run `{program} {argument}`"),
+                why: reason,
+                status: None,
+            })
         })?;
         match error.into_iter().next() {
             None => Ok(asked),
-            Some(why) => Err(DockerError::Failed { doing: "clean up".to_owned(), why, status: None }),
+            Some(reason) => {
+                Err(DockerError::Failed { doing: "clean up".to_owned(), why: reason, status: None })
+            }
         }
     }
 

@@ -72,8 +72,8 @@ impl Engine {
             ours("network", &name, &id, found.labels.unwrap_or_default())
         });
         let is_wanted = |ours: &LabelledObject| {
-            let own = ours.labels.get(RUN).filter(|own| !own.is_empty());
-            own.is_some_and(|own| run_id.is_none_or(|id| id == own || id == ours.run_id))
+            let own = ours.labels.get(RUN).filter(|run_id| !run_id.is_empty());
+            own.is_some_and(|candidate| run_id.is_none_or(|id| id == candidate || id == ours.run_id))
         };
         Ok(containers.chain(volumes).chain(networks).filter(is_wanted).collect())
     }

@@ -14,7 +14,7 @@ const OVERRIDE: &str = "VAULTQUAKE_DOCKER_RUNNER";
 /// `None` if they do.
 pub(super) async fn why_apart(address: &Address, info: &SystemInfo) -> Result<Option<&'static str>> {
     Ok(match &*std::env::var(OVERRIDE).unwrap_or_default() {
-        _ if RunnerContext::own().is_some() => None,
+        _ if RunnerContext::current().is_some() => None,
         "never" => None,
         "always" => Some("VAULTQUAKE_DOCKER_RUNNER says so"),
         "" if has_option(info, "rootless") => Some("the engine is rootless"),

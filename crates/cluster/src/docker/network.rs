@@ -48,8 +48,8 @@ impl Engine {
             match made.map_err(DockerError::failed(format!("create the network {name}"))) {
                 Ok(_) => return Ok(*subnet),
                 // Another process took this subnet first. The next one may still be free.
-                Err(DockerError::Failed { why, .. })
-                    if why.contains("overlaps") || why.contains("is already used") => {}
+                Err(DockerError::Failed { why: reason, .. })
+                    if reason.contains("overlaps") || reason.contains("is already used") => {}
                 Err(error) => return Err(error),
             }
         }

@@ -45,7 +45,7 @@ impl Owner {
             (STARTED, started_ticks(pid).unwrap_or_default().to_string()),
             (HOST, host()),
         ];
-        let outer = RunnerContext::own().map(|own| own.labels.clone()).unwrap_or_default();
+        let outer = RunnerContext::current().map(|runner| runner.labels.clone()).unwrap_or_default();
         labels.into_iter().map(|(name, value)| (name.to_owned(), value)).chain(outer).collect()
     }
 

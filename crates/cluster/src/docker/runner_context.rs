@@ -21,14 +21,14 @@ impl RunnerContext {
     pub const VOLUME: &str = "/vaultquake-volume";
 
     /// `None` outside a runner container.
-    pub fn own() -> Option<&'static Self> {
+    pub fn current() -> Option<&'static Self> {
         static OWN: LazyLock<Option<RunnerContext>> =
             LazyLock::new(|| serde_json::from_str(&std::env::var(RunnerContext::VARIABLE).ok()?).ok());
         OWN.as_ref()
     }
 
     pub(super) fn path_on_engine(path: &Path) -> PathBuf {
-        let in_volume = Self::own().zip(path.strip_prefix(Self::VOLUME).ok());
-        in_volume.map_or(path.to_owned(), |(own, rest)| own.mountpoint.join(rest))
+        let in_volume = Self::current().zip(path.strip_prefix(Self::VOLUME).ok());
+        in_volume.map_or(path.to_owned(), |(runner, rest)| runner.mountpoint.join(rest))
     }
 }

@@ -37,9 +37,11 @@ fn total_s() -> Option<f64> {
     let session = read("self", "autogroup");
     let has_session_shares = read("sys", "kernel/sched_autogroup_enabled").trim() == "1";
     let gives_way = |pid: &str| {
-        let own = read(pid, "autogroup");
+        let autogroup = read(pid, "autogroup");
         read(pid, "cgroup") == cgroup
-            && (!has_session_shares || own == session || own.split_whitespace().next_back() == Some(NICEST))
+            && (!has_session_shares
+                || autogroup == session
+                || autogroup.split_whitespace().next_back() == Some(NICEST))
     };
     let names = read_dir("/proc").ok()?.filter_map(|entry| entry.ok()?.file_name().into_string().ok());
     let pids = names.filter(|name| name.parse::<u32>().is_ok());

@@ -29,9 +29,9 @@ pub struct ProgramEnd {
 }
 
 /// Dropping this kills the whole process group, also if the caller stops waiting.
-struct Group(ChildProcess);
+struct ProcessGroup(ChildProcess);
 
-impl Drop for Group {
+impl Drop for ProcessGroup {
     fn drop(&mut self) {
         self.0.destroy_group();
     }
@@ -52,7 +52,7 @@ pub async fn run_program(
     command.stdout(writer.try_clone()?).stderr(writer);
     let started = blocking(move || {
         let stdin = Stdio::from(in_memory(&input)?);
-        ChildProcess::spawn_fed(command, stdin, Signal::KILL).map(Group)
+        ChildProcess::spawn_fed(command, stdin, Signal::KILL).map(ProcessGroup)
     });
     let mut group = started.await?;
     let kept = Arc::new(Mutex::new(Vec::new()));

@@ -82,11 +82,11 @@ mod tests {
         let dialled = TcpStream::connect(listener.local_addr().unwrap()).unwrap();
         let local = v4(dialled.local_addr().unwrap());
         let remote = v4(dialled.peer_addr().unwrap());
-        let own = std::process::id();
-        assert_eq!(holder(local, remote, &[1, own]).unwrap(), Some(own));
+        let this_process = std::process::id();
+        assert_eq!(holder(local, remote, &[1, this_process]).unwrap(), Some(this_process));
         assert_eq!(holder(local, remote, &[]).unwrap(), None);
         drop(dialled);
-        assert_eq!(holder(local, remote, &[own]).unwrap(), None);
+        assert_eq!(holder(local, remote, &[this_process]).unwrap(), None);
     }
 
     #[test]

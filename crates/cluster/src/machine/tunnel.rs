@@ -18,7 +18,7 @@ pub trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<S: AsyncRead + AsyncWrite + Send + Unpin> Stream for S {}
 
 #[derive(Clone, Copy)]
-enum Kind {
+enum FrameKind {
     Heartbeat,
     Open,
     Data,
@@ -26,13 +26,13 @@ enum Kind {
 }
 
 struct Frame {
-    kind: Kind,
+    kind: FrameKind,
     connection: u32,
     payload: Vec<u8>,
 }
 
 impl Frame {
-    fn empty(kind: Kind, connection: u32) -> Self {
+    fn empty(kind: FrameKind, connection: u32) -> Self {
         Self { kind, connection, payload: Vec::new() }
     }
 
@@ -42,7 +42,7 @@ impl Frame {
     }
 
     async fn read(from: &mut (impl AsyncRead + Unpin)) -> io::Result<Self> {
-        let kinds = [Kind::Heartbeat, Kind::Open, Kind::Data, Kind::Close];
+        let kinds = [FrameKind::Heartbeat, FrameKind::Open, FrameKind::Data, FrameKind::Close];
         let kind = *kinds.get(usize::from(from.read_u8().await?)).ok_or(ErrorKind::InvalidData)?;
         let connection = from.read_u32().await?;
         let mut payload = vec![0; from.read_u16().await?.into()];
@@ -75,10 +75,10 @@ impl Connections {
             let mut buffer = vec![0; PAYLOAD_MAX];
             while let Ok(len @ 1..) = reader.read(&mut buffer).await {
                 outgoing
-                    .send(Frame { kind: Kind::Data, connection, payload: buffer[..len].to_vec() })
+                    .send(Frame { kind: FrameKind::Data, connection, payload: buffer[..len].to_vec() })
                     .await?;
             }
-            outgoing.send(Frame::empty(Kind::Close, connection)).await
+            outgoing.send(Frame::empty(FrameKind::Close, connection)).await
         });
         near
     }
@@ -92,10 +92,12 @@ impl Connections {
             let Frame { kind, connection, payload } =
                 timeout(SILENT_FOR_MAX, Frame::read(&mut input)).await??;
             match kind {
-                Kind::Heartbeat => {}
-                Kind::Open => drop(accepted.send(self.add(connection))),
-                Kind::Data => drop(self.incoming.lock().unwrap().get(&connection).map(|it| it.send(payload))),
-                Kind::Close => drop(self.incoming.lock().unwrap().remove(&connection)),
+                FrameKind::Heartbeat => {}
+                FrameKind::Open => drop(accepted.send(self.add(connection))),
+                FrameKind::Data => {
+                    drop(self.incoming.lock().unwrap().get(&connection).map(|it| it.send(payload)))
+                }
+                FrameKind::Close => drop(self.incoming.lock().unwrap().remove(&connection)),
             }
         }
     }
@@ -103,7 +105,7 @@ impl Connections {
 
 async fn send(mut frames: mpsc::Receiver<Frame>, mut output: impl AsyncWrite + Unpin) -> io::Result<()> {
     while let Some(frame) =
-        timeout(HEARTBEAT_EVERY, frames.recv()).await.unwrap_or(Some(Frame::empty(Kind::Heartbeat, 0)))
+        timeout(HEARTBEAT_EVERY, frames.recv()).await.unwrap_or(Some(Frame::empty(FrameKind::Heartbeat, 0)))
     {
         output.write_all(&frame.bytes()).await?;
         output.flush().await?;
@@ -138,9 +140,9 @@ impl Tunnel {
     /// Relays `stream` to what the other end accepts next.
     pub async fn open(&mut self, stream: impl Stream + 'static) {
         self.opened += 1;
-        let own = self.connections.add(self.opened);
-        if self.connections.outgoing.send(Frame::empty(Kind::Open, self.opened)).await.is_ok() {
-            tokio::spawn(relay(own, stream));
+        let connection = self.connections.add(self.opened);
+        if self.connections.outgoing.send(Frame::empty(FrameKind::Open, self.opened)).await.is_ok() {
+            tokio::spawn(relay(connection, stream));
         }
     }
 
@@ -190,7 +192,7 @@ mod tests {
         let (one, mut other) = duplex(64);
         let mut accepting = tunnel(one);
         other
-            .write_all(&[Frame::empty(Kind::Open, 1).bytes(), b"exec format error".into()].concat())
+            .write_all(&[Frame::empty(FrameKind::Open, 1).bytes(), b"exec format error".into()].concat())
             .await
             .unwrap();
         assert!(accepting.accept().await.unwrap().read_u8().await.is_err());

@@ -59,11 +59,11 @@ pub struct Member {
 struct Agent {
     connection: Connection,
     abilities: Abilities,
-    entrance: Arc<dyn AgentLauncher>,
+    ingress: Arc<dyn AgentLauncher>,
 }
 
 #[derive(Default)]
-struct State {
+struct ControllerState {
     map: LinkMap,
     agents: BTreeMap<NodeId, Arc<Agent>>,
 }
@@ -71,7 +71,7 @@ struct State {
 pub struct Controller {
     addresses: BTreeMap<NodeId, IpAddr>,
     /// Locked while the map changes, so that a node that joins gets the complete map.
-    state: Mutex<State>,
+    state: Mutex<ControllerState>,
     probes: AtomicU64,
 }
 
@@ -198,7 +198,7 @@ impl Controller {
         map: &LinkMap,
     ) -> Result<(Arc<Agent>, u64, usize), NetnsError> {
         let (connection, abilities) = Connection::open(&*entrance).await.map_err(wrong(node))?;
-        let agent = Agent { connection, abilities, entrance };
+        let agent = Agent { connection, abilities, ingress: entrance };
         let (at_ns, rules) = self.tell(node, &agent, map).await?;
         Ok((Arc::new(agent), at_ns, rules))
     }
@@ -222,7 +222,7 @@ impl Controller {
             Ok((at_ns, rules)) => Ok((None, at_ns, rules)),
             Err(error) if !agent.connection.is_lost() => Err(error),
             Err(_) => {
-                let (agent, at_ns, rules) = self.begin(node, agent.entrance.clone(), map).await?;
+                let (agent, at_ns, rules) = self.begin(node, agent.ingress.clone(), map).await?;
                 Ok((Some(agent), at_ns, rules))
             }
         }

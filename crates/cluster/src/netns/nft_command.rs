@@ -33,9 +33,9 @@ pub fn find_nft() -> Option<PathBuf> {
     folders.map(|folder| folder.join("nft")).find(|program| program.is_file())
 }
 
-async fn nft(words: &[&str], script: &str) -> Result<String> {
+async fn nft(arguments: &[&str], script: &str) -> Result<String> {
     let mut child = Command::new(find_nft().unwrap_or_else(|| "nft".into()))
-        .args(words)
+        .args(arguments)
         .stdin(Stdio::piped())
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())

@@ -28,16 +28,16 @@ const FIRST_WAIT: Duration = Duration::from_millis(1);
 impl Dialers {
     /// # Errors
     /// The dialler cannot be determined, so the connection must not be carried.
-    pub async fn party(&self, network: &Network, peer: SocketAddr, own: SocketAddr) -> Result<Party, ()> {
+    pub async fn party(&self, network: &Network, peer: SocketAddr, local: SocketAddr) -> Result<Party, ()> {
         let Dialers::Nodes(pids) = self else { return Ok(Party::Clients) };
-        let (SocketAddr::V4(peer), SocketAddr::V4(own)) = (peer, own) else { return Ok(Party::Clients) };
+        let (SocketAddr::V4(peer), SocketAddr::V4(local)) = (peer, local) else { return Ok(Party::Clients) };
         let mut failure = None;
         for attempt in 0..TRIES {
             if attempt > 0 {
                 tokio::time::sleep(FIRST_WAIT * 2u32.pow(attempt)).await;
             }
             let pids = pids.clone();
-            match blocking(move || node_of(peer, own, &pids())).await {
+            match blocking(move || node_of(peer, local, &pids())).await {
                 Ok(Some(node)) => return Ok(Party::Node(node)),
                 Ok(None) => failure = None,
                 // A process that is just ending shows no open files. The next list no longer contains it.
@@ -47,7 +47,7 @@ impl Dialers {
         match failure {
             None => Ok(Party::Clients),
             Some(error) => {
-                let reason = format!("cannot tell which node connected to {own}: {error}");
+                let reason = format!("cannot tell which node connected to {local}: {error}");
                 *network.failure.lock().unwrap() = Some(reason);
                 Err(())
             }
@@ -55,8 +55,8 @@ impl Dialers {
     }
 }
 
-fn node_of(peer: SocketAddrV4, own: SocketAddrV4, nodes: &[(NodeId, u32)]) -> io::Result<Option<NodeId>> {
+fn node_of(peer: SocketAddrV4, local: SocketAddrV4, nodes: &[(NodeId, u32)]) -> io::Result<Option<NodeId>> {
     let pids: Vec<u32> = nodes.iter().map(|(_, pid)| *pid).collect();
-    let holder = sockets::holder(peer, own, &pids)?;
+    let holder = sockets::holder(peer, local, &pids)?;
     Ok(nodes.iter().find(|(_, pid)| Some(*pid) == holder).map(|(node, _)| node.clone()))
 }

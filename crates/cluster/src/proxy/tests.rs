@@ -326,8 +326,8 @@ async fn a_delay_also_applies_to_the_handshake_and_ends_with_the_heal() {
 #[tokio::test]
 async fn the_dialling_node_is_recognised_by_its_socket() {
     let n2 = Party::Node(NodeId::new("n2"));
-    let own = std::process::id();
-    let bench = Bench::new(Dialers::Nodes(Arc::new(move || vec![(NodeId::new("n2"), own)]))).await;
+    let this_process = std::process::id();
+    let bench = Bench::new(Dialers::Nodes(Arc::new(move || vec![(NodeId::new("n2"), this_process)]))).await;
     let (mut near, mut far) = bench.connect().await;
     bench.set(cut(Cut::BlackHole), cut(Cut::BlackHole)).await;
     says(&mut near, b"not a client").await;

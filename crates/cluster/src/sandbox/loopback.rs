@@ -8,8 +8,8 @@ pub(crate) fn switch_on() -> io::Result<()> {
     let socket = socket_with(AddressFamily::INET, SocketType::DGRAM, SocketFlags::CLOEXEC, None)?;
     // SAFETY: this structure consists of numbers, for which zeroes are valid.
     let mut request: libc::ifreq = unsafe { std::mem::zeroed() };
-    for (place, letter) in request.ifr_name.iter_mut().zip(b"lo") {
-        *place = *letter as libc::c_char;
+    for (slot, letter) in request.ifr_name.iter_mut().zip(b"lo") {
+        *slot = *letter as libc::c_char;
     }
     request.ifr_ifru.ifru_flags = (libc::IFF_UP | libc::IFF_RUNNING) as libc::c_short;
     // SAFETY: the kernel only reads the structure, which lives until the call returns.

@@ -10,8 +10,8 @@ use std::path::PathBuf;
 
 /// The program of this version, if it was installed with Vaultquake. Verifies nothing.
 pub(super) fn find(product: Product, version: &str) -> Option<PathBuf> {
-    let own = std::env::current_exe().ok()?;
-    let folder = own.parent()?.parent()?.join("libexec/vaultquake");
+    let this_program = std::env::current_exe().ok()?;
+    let folder = this_program.parent()?.parent()?.join("libexec/vaultquake");
     Some(Slot::new(&folder, product, version).binary()).filter(|path| is_program(path))
 }
 

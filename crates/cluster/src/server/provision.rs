@@ -61,14 +61,14 @@ fn find(
 }
 
 fn explicit(spec: &ServerSpec, product: Product, path: &Path) -> Result<ServerBinary, ServerError> {
-    let why = match path.metadata() {
+    let reason = match path.metadata() {
         Err(error) => Some(error.to_string()),
         Ok(about) if about.is_dir() => Some("it is a folder".to_owned()),
         Ok(_) if !is_program(path) => Some("it is not executable; run `chmod +x` on it".to_owned()),
         Ok(_) => None,
     };
-    if let Some(why) = why {
-        return Err(ServerError::NotAProgram { spec: spec.to_string(), path: path.to_owned(), why });
+    if let Some(reason) = reason {
+        return Err(ServerError::NotAProgram { spec: spec.to_string(), path: path.to_owned(), why: reason });
     }
     let path = std::path::absolute(path).map_err(ServerError::io("find", path))?;
     let (found, version) = query_version(&spec.to_string(), &path)?;

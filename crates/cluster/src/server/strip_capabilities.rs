@@ -58,7 +58,7 @@ mod tests {
         let path = folder.path().join("vault");
         fs::write(&path, "#!/bin/sh\n").unwrap();
         let sha256 = sha256_of(&path).unwrap();
-        let own = ServerBinary {
+        let binary = ServerBinary {
             product: Product::Vault,
             version: "1.21.1".into(),
             path,
@@ -66,6 +66,6 @@ mod tests {
             origin: Origin::Path,
         };
         let cache = folder.path().join("cache");
-        assert_eq!(unmarked(own.clone(), &cache, &mut |message| panic!("{message}")).unwrap(), own);
+        assert_eq!(unmarked(binary.clone(), &cache, &mut |message| panic!("{message}")).unwrap(), binary);
     }
 }

@@ -47,7 +47,9 @@ pub struct KmsFront {
 /// ARN is of another region, which AWS refuses.
 pub fn aws_key_identity(region: &str, key: &str) -> Option<String> {
     let name = match key.splitn(6, ':').collect::<Vec<_>>()[..] {
-        ["arn", _, "kms", own, _, name] => (own == region).then_some(name.trim_start_matches("key/"))?,
+        ["arn", _, "kms", key_region, _, name] => {
+            (key_region == region).then_some(name.trim_start_matches("key/"))?
+        }
         _ => key,
     };
     Some(if name.starts_with("mrk-") { name.to_owned() } else { format!("{name} in {region}") })

@@ -288,9 +288,9 @@ impl Prometheus {
         let log = fs::read_to_string(self.folder.join("log")).ok()?;
         let (_, words) =
             log.lines().find(|line| line.contains("Error loading config"))?.split_once("err=")?;
-        let words = serde_json::from_str(words).unwrap_or_else(|_| words.to_owned());
+        let message = serde_json::from_str(words).unwrap_or_else(|_| words.to_owned());
         // The configuration that ran has only one line.
-        Some(words.replace("\n  line 1:", ""))
+        Some(message.replace("\n  line 1:", ""))
     }
 
     #[doc(hidden)]

@@ -58,7 +58,7 @@ impl Claims {
     }
 
     pub fn is_for(&self, audience: &str) -> bool {
-        self.aud.iter().any(|own| own == audience)
+        self.aud.iter().any(|candidate| candidate == audience)
     }
 
     pub fn uid(&self) -> &str {

@@ -71,22 +71,22 @@ pub async fn add_history(record: &mut Record, prometheus: &Prometheus, selector:
         from = earlier;
     }
     if from > first {
-        let why = format!("Prometheus needed more than {} s", ALL_WITHIN.as_secs());
-        record.unknown.push(Unknown { path: "the older history".to_owned(), why, can_be_known: false });
+        let reason = format!("Prometheus needed more than {} s", ALL_WITHIN.as_secs());
+        record.unknown.push(Unknown { path: "the older history".to_owned(), reason, can_be_known: false });
     }
     changes.extend(scope.changes(&prometheus.range(&scope.state(""), from, from, step).await?));
     changes.sort_by_key(|change| change.at);
     let quorum = if record.is_raft() { record.voters().count() / 2 + 1 } else { 1 };
     record.history =
         incidents::history(&changes, until, step, Voters { living: record.living_voters(), quorum });
-    let mut note = |path: &str, why: &str| {
-        record.unknown.push(Unknown { path: path.to_owned(), why: why.to_owned(), can_be_known: true });
+    let mut note = |path: &str, reason: &str| {
+        record.unknown.push(Unknown { path: path.to_owned(), reason: reason.to_owned(), can_be_known: true });
     };
     if let Some(history) = &mut record.history {
         if now - history.until.as_second() > LAG_MAX_S {
             note(&format!("the time since {}", history.until), "Prometheus has seen no leader");
         }
-        doubt_outages_with_writes(history, prometheus, &scope, step).await?;
+        mark_outages_with_writes_uncertain(history, prometheus, &scope, step).await?;
         let since = history.from.as_second().max(until - GROWTH_S);
         let leases = prometheus
             .range(&scope.leases(), since, until, step.max((until - since) / GROWTH_POINTS))
@@ -140,7 +140,7 @@ fn unscraped(record: &Record, scraped: &BTreeSet<&str>, failing: &BTreeSet<&str>
 }
 
 /// A standby that keeps applying Raft's log has a leader, whether or not Prometheus sees one.
-async fn doubt_outages_with_writes(
+async fn mark_outages_with_writes_uncertain(
     history: &mut History,
     prometheus: &Prometheus,
     scope: &Scope,
@@ -158,7 +158,7 @@ async fn doubt_outages_with_writes(
             series.points().zip(series.points().skip(1)).filter(|(one, next)| next.1 > one.1).count()
         };
         if applied.iter().any(|series| scope.node(series).is_some() && rises(series) > RISES_IN_OUTAGE_MAX) {
-            history.doubt(index);
+            history.mark_uncertain(index);
         }
     }
     Ok(())

@@ -1,7 +1,7 @@
 //! Replaces what may be secret in templates and commands. What decides an Agent's requests stays.
 
 use super::template::{READERS, template_stanzas};
-use super::tokens::{Kind, Token, tokens};
+use super::tokens::{Token, TokenKind, tokens};
 use crate::{EditedFile, replace_hcl_secrets};
 use serde_json::json;
 use std::ops::Range;
@@ -104,13 +104,13 @@ fn without_text(template: &str, stanza: &Hcl) -> String {
             is_name || string.split_once('=').is_some_and(|(key, _)| OF_CERTIFICATES.contains(&key))
         });
         match kind {
-            Kind::Text | Kind::Comment | Kind::Quoted if !is_public => {
+            TokenKind::Text | TokenKind::Comment | TokenKind::Quoted if !is_public => {
                 new.extend(text.split_inclusive('\n').map(masked));
             }
             _ => new += text,
         }
-        takes_names = TAKE_NAMES.contains(&text) || takes_names && kind != Kind::Punctuation;
-        previous = if kind == Kind::Space { previous } else { text };
+        takes_names = TAKE_NAMES.contains(&text) || takes_names && kind != TokenKind::Punctuation;
+        previous = if kind == TokenKind::Space { previous } else { text };
     }
     new
 }

@@ -1,6 +1,6 @@
 //! Finds the secrets and the fields that a template uses, without evaluating it.
 
-use super::tokens::{Kind, Token, tokens};
+use super::tokens::{Token, TokenKind, tokens};
 use std::collections::BTreeSet;
 use vaultquake_input::{Attribute, Hcl};
 
@@ -44,15 +44,15 @@ impl Template {
     pub fn parse(text: &str, stanza: &Hcl) -> Self {
         let mut template = Self::default();
         let mut tokens = tokens(text, stanza);
-        tokens.retain(|token| token.kind != Kind::Space);
+        tokens.retain(|token| token.kind != TokenKind::Space);
         template.strings.extend(tokens.iter().filter_map(Token::string).map(String::from));
-        for (index, word) in tokens.iter().enumerate().filter(|(_, token)| token.kind == Kind::Word) {
+        for (index, word) in tokens.iter().enumerate().filter(|(_, token)| token.kind == TokenKind::Word) {
             template.words.insert(word.text.to_owned());
             if let Some((field, request)) = word.text.strip_prefix(".Data.").zip(template.requests.last_mut())
             {
                 request.fields.push(field.to_owned());
             }
-            let is_argument = |token: &&Token| token.kind != Kind::Punctuation || token.text == "(";
+            let is_argument = |token: &&Token| token.kind != TokenKind::Punctuation || token.text == "(";
             match tokens.get(index + 1).and_then(Token::string) {
                 _ if !READERS.contains(&word.text) => {}
                 Some(path) => template.requests.push(SecretRequest {

@@ -3,7 +3,7 @@
 use vaultquake_input::Hcl;
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Kind {
+pub(super) enum TokenKind {
     /// Outside the actions.
     Text,
     Comment,
@@ -17,13 +17,13 @@ pub(super) enum Kind {
 
 #[derive(Clone, Copy)]
 pub(super) struct Token<'t> {
-    pub kind: Kind,
+    pub kind: TokenKind,
     pub text: &'t str,
 }
 
 impl<'t> Token<'t> {
     pub fn string(&self) -> Option<&'t str> {
-        if self.kind == Kind::Quoted { Some(self.text.trim_matches(['"', '`'])) } else { None }
+        if self.kind == TokenKind::Quoted { Some(self.text.trim_matches(['"', '`'])) } else { None }
     }
 }
 
@@ -37,14 +37,14 @@ pub(super) fn tokens<'t>(mut rest: &'t str, stanza: &Hcl) -> Vec<Token<'t>> {
     let mut is_in_action = false;
     while let Some(first) = rest.chars().next() {
         let (kind, length) = match first {
-            _ if rest.starts_with(&left) => (Kind::Punctuation, Some(left.len())),
-            _ if !is_in_action => (Kind::Text, rest.find(&left)),
-            _ if rest.starts_with(&right) => (Kind::Punctuation, Some(right.len())),
-            _ if rest.starts_with("/*") => (Kind::Comment, rest.find("*/").map(|end| end + 2)),
-            '"' | '`' => (Kind::Quoted, quoted_length(rest, first)),
-            _ if is_of_word(first) => (Kind::Word, rest.find(|letter| !is_of_word(letter))),
-            _ if first.is_whitespace() => (Kind::Space, Some(first.len_utf8())),
-            _ => (Kind::Punctuation, Some(first.len_utf8())),
+            _ if rest.starts_with(&left) => (TokenKind::Punctuation, Some(left.len())),
+            _ if !is_in_action => (TokenKind::Text, rest.find(&left)),
+            _ if rest.starts_with(&right) => (TokenKind::Punctuation, Some(right.len())),
+            _ if rest.starts_with("/*") => (TokenKind::Comment, rest.find("*/").map(|end| end + 2)),
+            '"' | '`' => (TokenKind::Quoted, quoted_length(rest, first)),
+            _ if is_of_word(first) => (TokenKind::Word, rest.find(|letter| !is_of_word(letter))),
+            _ if first.is_whitespace() => (TokenKind::Space, Some(first.len_utf8())),
+            _ => (TokenKind::Punctuation, Some(first.len_utf8())),
         };
         let (text, after) = rest.split_at(length.unwrap_or(rest.len()));
         // What follows an action that is not closed may be secret text.

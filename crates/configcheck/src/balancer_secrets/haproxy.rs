@@ -1,7 +1,7 @@
 //! Finds the positions in a haproxy.cfg that are known to be public.
 
-use super::vocabulary::{Group, HAPROXY};
-use super::word::{Effect, Position, Word, effect_of_path_regex, position_in_header, unquoted};
+use super::vocabulary::{HAPROXY, KeywordGroup};
+use super::word::{Position, Word, WordEffect, effect_of_path_regex, position_in_header, unquoted};
 use vaultquake_input::client_path::{Section, Sections, is_in};
 
 /// The statements whose first argument is a name, an address or a path.
@@ -41,7 +41,7 @@ pub fn words(text: &str) -> Option<Vec<Word>> {
             for (index, word) in line.words.iter().enumerate() {
                 let before = &line.words[..index];
                 let (position, effect) = match classify(before, word) {
-                    (position, Effect::Match) if is_check => (position, Effect::Result),
+                    (position, WordEffect::Match) if is_check => (position, WordEffect::Result),
                     other => other,
                 };
                 let value_of = match before {
@@ -63,8 +63,8 @@ fn may_check_nodes(section: &Section) -> bool {
     paths.is_empty() || paths.iter().any(|path| path.contains("/v1/"))
 }
 
-fn classify(before: &[&str], word: &str) -> (Position, Effect) {
-    use {Effect::*, Position::*};
+fn classify(before: &[&str], word: &str) -> (Position, WordEffect) {
+    use {Position::*, WordEffect::*};
     if let Some(test) = open_test(before)
         && word != "}"
     {
@@ -72,7 +72,7 @@ fn classify(before: &[&str], word: &str) -> (Position, Effect) {
     }
     let (Some(&first), Some(&previous)) = (before.first(), before.last()) else { return (Text, Result) };
     let is_rule = is_in(RULES, first);
-    let is_setting = HAPROXY.group(first) == Some(Group::Setting)
+    let is_setting = HAPROXY.group(first) == Some(KeywordGroup::Setting)
         || matches!(before, ["stats", "socket", ..] | ["option", "forwardfor" | "originalto", ..])
         || matches!(before, ["http-check" | "tcp-check", "connect", ..] | ["option"]);
     match *before {
@@ -116,9 +116,9 @@ fn open_test<'w>(before: &'w [&'w str]) -> Option<&'w [&'w str]> {
     if before[brace] != "}" { Some(&before[brace + 1..]) } else { None }
 }
 
-fn classify_in_test(test: &[&str], word: &str) -> (Position, Effect) {
+fn classify_in_test(test: &[&str], word: &str) -> (Position, WordEffect) {
     let Some(sample) = test.first().map(|sample| sample.to_lowercase()) else {
-        return (Position::Text, Effect::Match);
+        return (Position::Text, WordEffect::Match);
     };
     let method = test.windows(2).find(|pair| pair[0] == "-m").map_or("", |pair| pair[1]);
     let mut parts = sample.split(['(', ',', ')']);
@@ -128,7 +128,7 @@ fn classify_in_test(test: &[&str], word: &str) -> (Position, Effect) {
         || test.iter().any(|word| is_in("eq ge gt le lt", word))
         || fetch.ends_with("_len")
         || fetch.ends_with("_val")
-        || sample.split(['(', ',']).any(|name| HAPROXY.group(name) == Some(Group::Number));
+        || sample.split(['(', ',']).any(|name| HAPROXY.group(name) == Some(KeywordGroup::Number));
     let position = match test {
         [.., "-f"] => Position::Name,
         [.., "-m"] => Position::Text,
@@ -140,10 +140,10 @@ fn classify_in_test(test: &[&str], word: &str) -> (Position, Effect) {
     };
     let (subject, suffix) = fetch.split_once('_').unwrap_or((fetch, ""));
     let effect = match (subject, if method.is_empty() { suffix } else { method }) {
-        _ if suffix == "param" => Effect::Match,
+        _ if suffix == "param" => WordEffect::Match,
         ("path" | "pathq" | "url", "reg") => effect_of_path_regex(word),
-        ("path" | "pathq" | "url", "sub" | "dir" | "end") | ("base", _) => Effect::Result,
-        _ => Effect::Match,
+        ("path" | "pathq" | "url", "sub" | "dir" | "end") | ("base", _) => WordEffect::Result,
+        _ => WordEffect::Match,
     };
     (position, effect)
 }

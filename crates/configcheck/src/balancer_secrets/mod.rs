@@ -18,7 +18,7 @@ use stand_ins::{Alphabet, Piece, STAND_IN_LENGTH, stand_ins};
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 use vaultquake_model::FileDifference;
-use word::{Effect, Position, Program, Word};
+use word::{Position, Program, Word, WordEffect};
 
 pub fn replace_haproxy_secrets(file: &mut EditedFile) {
     replace(file, Program::Haproxy, haproxy::words);
@@ -47,7 +47,7 @@ fn replace(file: &mut EditedFile, program: Program, words: fn(&str) -> Option<Ve
     let mut added = 0;
     let mut removed = 0;
     for (new, Piece { span, effect, .. }) in stand_ins(&file.text, &pieces).into_iter().zip(pieces) {
-        if effect == Effect::Result {
+        if effect == WordEffect::Result {
             // The minor edits come first, and move the text.
             decisive.push((span.start + added - removed..span.end + added - removed, new));
         } else {
@@ -82,7 +82,7 @@ fn follow_variables(text: &str, words: &mut [Word]) {
         for word in words.iter().filter(|word| matches!(word.position, Position::Name | Position::Setting)) {
             let written = &text[word.span.clone()];
             let authority = written.split_once("://").and_then(|(_, rest)| rest.split(['/', '?']).next());
-            let public = authority.and_then(|own| own.rsplit('@').next()).unwrap_or(written);
+            let public = authority.and_then(|part| part.rsplit('@').next()).unwrap_or(written);
             // In a URL, a variable that follows the host or the port holds the path.
             let is_public = |(at, _): &(usize, &str)| {
                 authority.is_none() || *at == 0 || public[..*at].ends_with([':', '.', '-', '_'])
@@ -115,12 +115,14 @@ fn fitted(word: &Word, pieces: Vec<Piece>) -> Vec<Piece> {
 /// A pattern may match a part of a value that the file sets, or several that it joins. Their stand-ins do
 /// not.
 fn mark_partial_matches(text: &str, pieces: &mut [Piece]) {
-    let values = pieces.iter().filter(|piece| piece.effect == Effect::Request);
+    let values = pieces.iter().filter(|piece| piece.effect == WordEffect::Request);
     let values: BTreeSet<_> = values.map(|piece| &text[piece.span.clone()]).collect();
-    for piece in pieces.iter_mut().filter(|piece| piece.effect == Effect::Match) {
+    for piece in pieces.iter_mut().filter(|piece| piece.effect == WordEffect::Match) {
         let pattern = &text[piece.span.clone()];
-        if values.iter().any(|own| *own != pattern && (own.contains(pattern) || pattern.contains(own))) {
-            piece.effect = Effect::Result;
+        if values.iter().any(|candidate| {
+            *candidate != pattern && (candidate.contains(pattern) || pattern.contains(candidate))
+        }) {
+            piece.effect = WordEffect::Result;
         }
     }
 }

@@ -1,7 +1,7 @@
 //! Finds the positions in an nginx.conf that are known to be public.
 
-use super::vocabulary::{Group, NGINX};
-use super::word::{Effect, Position, Word, effect_of_path_regex, position_in_header};
+use super::vocabulary::{KeywordGroup, NGINX};
+use super::word::{Position, Word, WordEffect, effect_of_path_regex, position_in_header};
 use vaultquake_input::client_path::{Directive, is_in};
 
 /// The longest key of a `map` that fits the usual `map_hash_bucket_size`.
@@ -33,7 +33,7 @@ fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
     if block.name().ends_with("_lua_block") {
         let spans = block.descendants().into_iter().flat_map(|inner| inner.word_spans.clone());
         let position = Position::Text;
-        let effect = Effect::Request;
+        let effect = WordEffect::Request;
         return found.extend(spans.map(|span| Word { span, position, effect, value_of: None }));
     }
     let is_table = is_in("map geo split_clients types charset_map", block.name());
@@ -43,7 +43,7 @@ fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
         for (index, span) in directive.word_spans.iter().cloned().enumerate() {
             // After a forgotten `;`, the words of the next directive must not pass for names.
             if text[..span.start].trim_end_matches([' ', '\t']).ends_with('\n')
-                && matches!(NGINX.group(words[index]), Some(Group::Setting | Group::Directive))
+                && matches!(NGINX.group(words[index]), Some(KeywordGroup::Setting | KeywordGroup::Directive))
             {
                 first = index;
             }
@@ -51,7 +51,7 @@ fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
             let word = words[index];
             let (position, effect) =
                 if is_table { classify_in_table(text, block, before, word) } else { classify(before, word) };
-            let effect = if continues_outer_location(block, directive) { Effect::Result } else { effect };
+            let effect = if continues_outer_location(block, directive) { WordEffect::Result } else { effect };
             let variable = match before {
                 [_] if is_table => block.words.last().map(String::as_str),
                 ["set", name] => Some(*name),
@@ -66,19 +66,20 @@ fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
 
 /// Such as `/apps` inside `/app`. nginx demands that one begins with the other, and their stand-ins do not.
 fn continues_outer_location(outer: &Directive, inner: &Directive) -> bool {
-    let [start, path] = [outer, inner].map(|own| own.word(own.words.len() - 1));
+    let [start, path] = [outer, inner].map(|directive| directive.word(directive.words.len() - 1));
     [outer.name(), inner.name()] == ["location"; 2]
         && !start.ends_with('/')
         && path.strip_prefix(start).is_some_and(|rest| rest.starts_with(|next| next != '/'))
 }
 
-fn classify(before: &[&str], word: &str) -> (Position, Effect) {
-    use {Effect::*, Position::*};
+fn classify(before: &[&str], word: &str) -> (Position, WordEffect) {
+    use {Position::*, WordEffect::*};
     let Some((&directive, arguments)) = before.split_first() else { return (Text, Result) };
-    let prefixed = directive.split_once('_').filter(|(own, _)| is_in("proxy grpc fastcgi uwsgi scgi", own));
+    let prefixed =
+        directive.split_once('_').filter(|(module, _)| is_in("proxy grpc fastcgi uwsgi scgi", module));
     let name = prefixed.map_or(directive, |(_, name)| name);
     let parameter = word.split_once('=').map_or("", |(parameter, _)| parameter);
-    let is_setting = NGINX.group(directive) == Some(Group::Setting) || name.ends_with("_zone");
+    let is_setting = NGINX.group(directive) == Some(KeywordGroup::Setting) || name.ends_with("_zone");
     match (name, arguments) {
         // A key can stand in place of its file.
         ("ssl_certificate" | "ssl_certificate_key", []) if word.contains(':') => (Text, Result),
@@ -96,27 +97,27 @@ fn classify(before: &[&str], word: &str) -> (Position, Effect) {
     }
 }
 
-fn classify_in_table(text: &str, table: &Directive, before: &[&str], word: &str) -> (Position, Effect) {
+fn classify_in_table(text: &str, table: &Directive, before: &[&str], word: &str) -> (Position, WordEffect) {
     let is_regex = word.starts_with('~');
     match (table.name(), before) {
-        ("types" | "charset_map", _) | (_, ["include"]) => (Position::Name, Effect::Result),
+        ("types" | "charset_map", _) | (_, ["include"]) => (Position::Name, WordEffect::Result),
         ("map", []) => match compared_with(table.word(1), word, is_regex) {
             (Position::Text, effect) if !is_regex => {
                 let may_not_fit = word.len() > MAP_KEY_BYTES_MAX && !text.contains("map_hash_bucket_size");
-                (Position::MapKey, if may_not_fit { Effect::Result } else { effect })
+                (Position::MapKey, if may_not_fit { WordEffect::Result } else { effect })
             }
             other => other,
         },
-        (_, []) => (Position::Setting, Effect::Result),
-        _ => (Position::Text, Effect::Request),
+        (_, []) => (Position::Setting, WordEffect::Result),
+        _ => (Position::Text, WordEffect::Request),
     }
 }
 
-fn compared_with(variable: &str, pattern: &str, is_regex: bool) -> (Position, Effect) {
+fn compared_with(variable: &str, pattern: &str, is_regex: bool) -> (Position, WordEffect) {
     match variable.trim_start_matches(['(', '$']) {
         "uri" | "request_uri" | "request" if is_regex => (Position::Text, effect_of_path_regex(pattern)),
-        name if is_in(HOST_VARIABLES, name) => (Position::Name, Effect::Match),
-        name if is_in(NUMBER_VARIABLES, name) => (Position::Setting, Effect::Match),
-        name => (name.strip_prefix("http_").map_or(Position::Text, position_in_header), Effect::Match),
+        name if is_in(HOST_VARIABLES, name) => (Position::Name, WordEffect::Match),
+        name if is_in(NUMBER_VARIABLES, name) => (Position::Setting, WordEffect::Match),
+        name => (name.strip_prefix("http_").map_or(Position::Text, position_in_header), WordEffect::Match),
     }
 }

@@ -4,8 +4,8 @@
 //! begins with the paths above it.
 
 use super::stand_ins::{Alphabet, Piece, STAND_IN};
-use super::vocabulary::{Group, HAPROXY, NGINX};
-use super::word::{Effect, Position, Program, Word, unquoted};
+use super::vocabulary::{HAPROXY, KeywordGroup, NGINX};
+use super::word::{Position, Program, Word, WordEffect, unquoted};
 use core::net::IpAddr;
 use regex_lite::Regex;
 use std::collections::HashSet;
@@ -84,11 +84,11 @@ impl<'t> Public<'t> {
         let piece = |(span, alphabet): (Range<usize>, Alphabet)| {
             // The requests of a drill may have this part of a path, such as a mount that an Agent reads.
             let in_api = written[..span.start].split_once("v1").is_some_and(|(_, path)| {
-                word.effect != Effect::Display
+                word.effect != WordEffect::Display
                     && path.contains('/')
                     && !path.replace("(?", "").contains(['?', ' '])
             });
-            let effect = if in_api { Effect::Result } else { word.effect };
+            let effect = if in_api { WordEffect::Result } else { word.effect };
             Piece { span: word.span.start + span.start..word.span.start + span.end, alphabet, effect }
         };
         found.into_iter().map(piece).collect()
@@ -142,7 +142,7 @@ impl<'t> Public<'t> {
         let is_in_authority = before.rsplit_once("://").is_some_and(|(_, host)| !host.contains(['/', '?']));
         let function = before.strip_suffix('(').and_then(|call| call.rsplit(['[', ',', '"', '\'']).next());
         let takes_name = function.filter(|_| self.program == Program::Haproxy).is_some_and(|name| {
-            HAPROXY.group(name) == Some(Group::Number)
+            HAPROXY.group(name) == Some(KeywordGroup::Number)
                 || name.split(['.', '_', '-']).any(|part| is_in(NAMING_FUNCTIONS, part))
         });
         self.variable_length(written, at)
@@ -169,7 +169,7 @@ impl<'t> Public<'t> {
             || self.names.contains(piece)
             || QUANTITY.is_match(piece)
             || word.position == Position::Setting && NUMBER.is_match(piece)
-            || vocabulary.is_misspelt(piece, word.effect == Effect::Result)
+            || vocabulary.is_misspelt(piece, word.effect == WordEffect::Result)
     }
 }
 

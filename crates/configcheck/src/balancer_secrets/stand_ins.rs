@@ -2,7 +2,7 @@
 //!
 //! They are numbered in the order of the file, because a digest would let a reader try passwords.
 
-use super::word::Effect;
+use super::word::WordEffect;
 use crate::STAND_IN_SECRET;
 use regex_lite::Regex;
 use std::collections::HashMap;
@@ -33,20 +33,20 @@ pub enum Alphabet {
 pub struct Piece {
     pub span: Range<usize>,
     pub alphabet: Alphabet,
-    pub effect: Effect,
+    pub effect: WordEffect,
 }
 
 /// The pieces that differ only in case. So do their stand-ins, because some comparisons ignore it.
 struct Spellings<'t> {
     number: usize,
     all: Vec<&'t str>,
-    effect: Effect,
+    effect: WordEffect,
 }
 
 /// Returns one for each piece.
 pub fn stand_ins(text: &str, pieces: &[Piece]) -> Vec<String> {
-    let taken = STAND_IN.find_iter(text).filter_map(|own| {
-        own.as_str().trim_end_matches(['x', 'X']).rsplit(['-', 'e']).next()?.parse::<u16>().ok()
+    let taken = STAND_IN.find_iter(text).filter_map(|found| {
+        found.as_str().trim_end_matches(['x', 'X']).rsplit(['-', 'e']).next()?.parse::<u16>().ok()
     });
     let first = taken.max().map_or(0, usize::from) + 1;
     let mut known = HashMap::new();
@@ -63,10 +63,11 @@ pub fn stand_ins(text: &str, pieces: &[Piece]) -> Vec<String> {
     let stand_in = |piece: &Piece| {
         let written = &text[piece.span.clone()];
         let Spellings { number, all, effect } = &known[&written.to_lowercase()];
-        let case: String = all[1..].iter().map(|own| if *own == written { 'X' } else { 'x' }).collect();
+        let case: String =
+            all[1..].iter().map(|candidate| if *candidate == written { 'X' } else { 'x' }).collect();
         match (piece.alphabet, effect) {
             (Alphabet::Hex | Alphabet::Base64, _) => format!("{STAND_IN_BYTES}{number:08}"),
-            (Alphabet::Plain, Effect::Display) => format!("{STAND_IN_TEXT}-{number:03}{case}"),
+            (Alphabet::Plain, WordEffect::Display) => format!("{STAND_IN_TEXT}-{number:03}{case}"),
             (Alphabet::Plain, _) => format!("{STAND_IN_SECRET}-{number:03}{case}"),
         }
     };

@@ -28,7 +28,7 @@ pub enum Position {
 
 /// What a stand-in in a word can change.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Effect {
+pub enum WordEffect {
     /// What is logged or shown.
     Display,
     /// What a request carries.
@@ -43,7 +43,7 @@ pub struct Word {
     /// Its bytes in the file, with its quotes.
     pub span: Range<usize>,
     pub position: Position,
-    pub effect: Effect,
+    pub effect: WordEffect,
     /// The variable whose value it is.
     pub value_of: Option<String>,
 }
@@ -64,9 +64,9 @@ pub fn position_in_header(name: &str) -> Position {
 }
 
 /// A regular expression can match a part of any API path, unless it fixes the path's first letters.
-pub fn effect_of_path_regex(regex: &str) -> Effect {
+pub fn effect_of_path_regex(regex: &str) -> WordEffect {
     let start = unquoted(regex).trim_start_matches(['~', '*']).strip_prefix("^/");
     let is_anchored =
         start.is_some_and(|rest| rest.trim_start_matches('(').starts_with(char::is_alphanumeric));
-    if is_anchored { Effect::Match } else { Effect::Result }
+    if is_anchored { WordEffect::Match } else { WordEffect::Result }
 }

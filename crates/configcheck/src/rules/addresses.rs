@@ -103,7 +103,7 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
         let Some((setting, address)) = setting.and_then(|it| Some((it, Address::from_setting(it)?))) else {
             continue;
         };
-        let own = "write the address at which the other nodes and clients reach this node";
+        let advice = "write the address at which the other nodes and clients reach this node";
         let url = "write a URL such as https://HOST:PORT, without a space";
         let is_bad = setting.text().is_some_and(|text| syntax::is_bad_url(&text));
         let (is_fatal, what, fix) = if is_bad && (has_clustering || !is_cluster) {
@@ -113,9 +113,13 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
         } else if address.scheme.is_none() {
             (is_cluster, "is no URL", url)
         } else if is_cluster && address.is_unspecified() {
-            (true, "stands for every interface, which Raft refuses when the node is unsealed", own)
+            (true, "stands for every interface, which Raft refuses when the node is unsealed", advice)
         } else if has_remote_peers && (address.is_loopback() || address.is_unspecified()) {
-            (false, "leads whoever uses it to their own machine, but `retry_join` names other machines", own)
+            (
+                false,
+                "leads whoever uses it to their own machine, but `retry_join` names other machines",
+                advice,
+            )
         } else if !is_cluster && address.scheme.as_deref() == Some("http") && address.has_wrong_scheme(config)
         {
             (

@@ -68,8 +68,8 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
     let (code, what, fix) = match (home.filter(|_| !COMMON.contains(&setting.key)), similar) {
         (Some(home), _) if similar.is_none() || section == Section::Unlisted => (
             Code::Misplaced,
-            format!("{name} has no effect {}", section.place()),
-            format!("move it: it belongs {}", home.section.place()),
+            format!("{name} has no effect {}", section.location()),
+            format!("move it: it belongs {}", home.section.location()),
         ),
         (_, Some(similar)) => (
             Code::UnknownOption,
@@ -85,7 +85,7 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
                 (Code::UnsupportedOption, what, fix.to_owned())
             }
             None => {
-                let what = format!("{release} ignores {name}, which is no option {}", section.place());
+                let what = format!("{release} ignores {name}, which is no option {}", section.location());
                 (Code::UnknownOption, what, instead(section, setting.key).to_owned())
             }
         },

@@ -1,6 +1,6 @@
 //! What is set twice.
 
-use crate::checked::{Checked, Code, Place, Severity, quoted};
+use crate::checked::{Checked, Code, ConfigLocation, Severity, quoted};
 use crate::options;
 use crate::stanza::{Config, Setting};
 use std::collections::HashMap;
@@ -42,7 +42,7 @@ fn within(hcl: &Hcl, path: &Path, config: &Config, checked: &mut Checked) {
         let what = format!("{} is already set in line {first}, so {effect}", quoted(&entry.key));
         let fix =
             if is_scalar { "remove one of the two" } else { "join the two, or write blocks without `=`" };
-        checked.add(severity, Code::SetTwice, Place { path, line: entry.line }, what, fix).option =
+        checked.add(severity, Code::SetTwice, ConfigLocation { path, line: entry.line }, what, fix).option =
             options::all().map(|known| known.name).find(|name| *name == entry.key);
     }
 }
@@ -73,7 +73,7 @@ pub fn across_files(config: &Config, checked: &mut Checked) {
     }
 }
 
-fn overridden(name: &str, first: &str, second: Place, checked: &mut Checked) {
+fn overridden(name: &str, first: &str, second: ConfigLocation, checked: &mut Checked) {
     let what = format!(
         "{} is also set in {first}, and only one counts. A server reads the files of a folder in no fixed \
          order",

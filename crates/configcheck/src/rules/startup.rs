@@ -1,6 +1,6 @@
 //! What a server needs in order to start, and what must not be combined.
 
-use crate::checked::{Checked, Code, Doubt};
+use crate::checked::{Checked, Code, Uncertainty};
 use crate::options::Section;
 use crate::stanza::Config;
 use vaultquake_model::Product;
@@ -58,7 +58,7 @@ pub fn storage(config: &Config, checked: &mut Checked) {
                 checked.error(Code::Missing, storage.at, what, format!("add `{option}`"));
             }
             _ => {
-                checked.doubt(storage.at, option, Doubt::Environment);
+                checked.mark_uncertain(storage.at, option, Uncertainty::Environment);
                 checked.unknown.push(format!(
                     "whether {variable} is set: the storage needs it, because there is no `{option}`"
                 ));
@@ -80,7 +80,7 @@ pub fn listeners(config: &Config, checked: &mut Checked) {
             ["tls_cert_file", "tls_key_file"].into_iter().filter(|key| listener.get(key).is_none()).collect();
         // Without a certificate, OpenBao gets one by ACME.
         if !config.release.is_vault() && listener.get("tls_cert_file").is_none() {
-            checked.doubt(listener.at, "tls_cert_file", Doubt::Service);
+            checked.mark_uncertain(listener.at, "tls_cert_file", Uncertainty::Service);
             checked
                 .unknown
                 .push(format!("whether the listener in {} gets a certificate by ACME", listener.at));

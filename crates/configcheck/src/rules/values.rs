@@ -1,7 +1,7 @@
 //! Values that the server refuses.
 
 use crate::checked::{Checked, Code, Severity};
-use crate::options::{self, Kind, Section};
+use crate::options::{self, Section, ValueKind};
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
 use serde_json::Value;
@@ -55,55 +55,55 @@ fn misspelt_lookup(value: &Hcl) -> Option<&'static str> {
 }
 
 /// What the value should be, if it is not.
-fn wanted(kind: Kind, stanza: &Stanza, setting: Setting) -> Option<String> {
+fn wanted(kind: ValueKind, stanza: &Stanza, setting: Setting) -> Option<String> {
     let is_scalar = matches!(setting.value, Hcl::Scalar(_));
     let is_number = matches!(setting.value, Hcl::Scalar(Value::Number(_)));
     let text = setting.text();
     let (fits, wanted) = match kind {
-        Kind::Any if setting.key == "retry_join" => {
+        ValueKind::Any if setting.key == "retry_join" => {
             let has_blocks = setting.value.scalars().is_empty() && *setting.value != Hcl::List(Vec::new());
             (
                 has_blocks || syntax::joins_in_string(setting).is_some(),
                 "one block for each node: `retry_join { leader_api_addr = \"https://HOST:8200\" }`",
             )
         }
-        Kind::BareFlag => {
+        ValueKind::BareFlag => {
             (matches!(setting.value, Hcl::Scalar(Value::Bool(_))), "`true` or `false`, without quotes")
         }
-        Kind::Any => return None,
+        ValueKind::Any => return None,
         // An empty value counts as none.
         _ if is_scalar && text.is_none() => return None,
-        Kind::Flag => (setting.flag().is_some(), "`true` or `false`"),
-        Kind::Number if setting.key == "auto_join_port" => (is_number, "a number without quotes"),
-        Kind::Number if setting.key == "performance_multiplier" => {
+        ValueKind::Flag => (setting.flag().is_some(), "`true` or `false`"),
+        ValueKind::Number if setting.key == "auto_join_port" => (is_number, "a number without quotes"),
+        ValueKind::Number if setting.key == "performance_multiplier" => {
             (setting.number().is_some_and(|number| number > 0), "a whole number from 1 up")
         }
-        Kind::Number => (
+        ValueKind::Number => (
             setting.number().is_some() || is_number && stanza.section != Section::Raft,
             "a whole number, without a unit",
         ),
-        Kind::Duration if setting.key == "usage_gauge_period" && text.as_deref() == Some("none") => {
+        ValueKind::Duration if setting.key == "usage_gauge_period" && text.as_deref() == Some("none") => {
             return None;
         }
-        Kind::Networks => (
+        ValueKind::Networks => (
             !syntax::items(setting).iter().any(|item| syntax::is_bad_network(item)),
             "IP addresses or networks, such as \"10.0.0.1, 10.1.0.0/16\"",
         ),
-        Kind::Ciphers => (
+        ValueKind::Ciphers => (
             is_scalar
                 && syntax::items(setting).iter().all(|name| name.is_empty() || name.starts_with("TLS_")),
             "one string of IANA names with commas, such as \"TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256\"",
         ),
-        Kind::Duration => {
+        ValueKind::Duration => {
             (setting.value.seconds().is_some(), "a duration such as \"90s\", \"1h30m\" or \"30d\"")
         }
-        Kind::Text => (is_scalar, "one string"),
-        Kind::Word(_)
+        ValueKind::Text => (is_scalar, "one string"),
+        ValueKind::Word(_)
             if stanza.section == Section::Listener && stanza.is_on("tls_disable") != Some(false) =>
         {
             return None;
         }
-        Kind::Word(words) => {
+        ValueKind::Word(words) => {
             let fits = text.is_some_and(|text| match stanza.section {
                 Section::Top => words.contains(&text.trim().to_lowercase().as_str()),
                 _ => words.contains(&text.as_str()),

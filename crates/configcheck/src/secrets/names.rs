@@ -1,6 +1,6 @@
 //! Tells from the name of an option what is public of its value. Nothing is, unless a list here says so.
 
-use crate::options::{ForNodes, Kind, table};
+use crate::options::{ForNodes, ValueKind, table};
 use crate::stanza::is_near_miss;
 use vaultquake_input::client_path::is_in;
 
@@ -55,14 +55,15 @@ const QUANTITIES: &str = "ttl timeout interval duration period backoff wait min 
 pub fn public(outer: &[String], name: &str) -> Public {
     // The user chooses the keys in these blocks, so they say nothing about the values.
     let is_free = |block: &String| block.ends_with("headers") || is_in("header env data service_meta", block);
-    let typed =
-        table().filter(|own| own.for_nodes == ForNodes::Keep || !matches!(own.kind, Kind::Text | Kind::Any));
+    let typed = table().filter(|option| {
+        option.for_nodes == ForNodes::Keep || !matches!(option.kind, ValueKind::Text | ValueKind::Any)
+    });
     let listed = [OPTIONS, PARAMETERS].into_iter().flat_map(str::split_whitespace);
     // A short name is one slip away from too many others.
     let is_meant = |known: &str| known == name || known.len() > 6 && is_near_miss(known, name);
     if outer.iter().any(is_free) {
         Public::Nothing
-    } else if listed.chain(typed.map(|own| own.name)).any(is_meant) {
+    } else if listed.chain(typed.map(|option| option.name)).any(is_meant) {
         Public::Value
     } else if PATH_ENDINGS.split_whitespace().any(|ending| name.ends_with(ending)) {
         Public::Path

@@ -28,12 +28,12 @@ pub fn without_secrets(own: Public, value: &Value) -> Value {
     }
 }
 
-fn text_without_secrets(own: Public, text: &str) -> String {
+fn text_without_secrets(public: Public, text: &str) -> String {
     if let Ok(json @ (Value::Array(_) | Value::Object(_))) = serde_json::from_str(text) {
-        let new = without_secrets(own, &json);
+        let new = without_secrets(public, &json);
         return if new == json { text.to_owned() } else { new.to_string() };
     }
-    if !stays(own, text) {
+    if !stays(public, text) {
         return stand_in(text).to_owned();
     }
     // Base64 ends in `=`, which would be taken for a parameter.
@@ -43,10 +43,10 @@ fn text_without_secrets(own: Public, text: &str) -> String {
     without_private_path(&without_secret_parameters(&without_password(text)))
 }
 
-fn stays(own: Public, text: &str) -> bool {
+fn stays(public: Public, text: &str) -> bool {
     let is_of_quantity = |letter: char| letter.is_ascii_digit() || "-.numshd".contains(letter);
     holds_no_secret(text)
-        || match own {
+        || match public {
             // People put a key or a token where its file belongs.
             Public::Value => !text.contains("PRIVATE KEY") && !vaultquake_input::is_token(text),
             Public::Path => text != UNKNOWN && is_path(&text.replace(UNKNOWN, "/a/b")),
@@ -75,7 +75,8 @@ fn without_private_path(url: &str) -> String {
         return url.to_owned();
     };
     let is_public = |segment: &str| segment.is_empty() || is_in(API_SEGMENTS, segment);
-    let segments = url[start..end].split('/').map(|own| if is_public(own) { own } else { STAND_IN_SECRET });
+    let segments =
+        url[start..end].split('/').map(|segment| if is_public(segment) { segment } else { STAND_IN_SECRET });
     [&url[..start], &segments.collect::<Vec<_>>().join("/"), &url[end..]].concat()
 }
 

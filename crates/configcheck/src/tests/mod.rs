@@ -71,7 +71,7 @@ fn the_fix_names_the_option_or_the_place_that_was_meant() {
         ("#top", "colour = 1", 4, "remove it"),
     ] {
         let found = with("vault@1.21.4", old, new).findings;
-        let found = found.into_iter().map(|it| (it.place.unwrap().1, it.fix.to_string()));
+        let found = found.into_iter().map(|it| (it.location.unwrap().1, it.fix.to_string()));
         assert_eq!(found.collect::<Vec<_>>(), [(line, fix.to_owned())]);
     }
 }

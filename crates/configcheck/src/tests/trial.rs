@@ -96,7 +96,10 @@ fn a_refusal_gets_the_line_of_its_cause_and_quotes_no_value() {
     let text = SOUND.replace("#listener", "role = \"a,hunter2\"");
     let (checked, trial) = verified(&text, Some(&refuses_if(|text| text.contains("role ="))));
     let [finding] = &checked.findings[..] else { panic!("{checked:?}") };
-    assert_eq!((trial, finding.code, finding.place.as_ref().unwrap().1), (Trial::Refused, Code::Refused, 15));
+    assert_eq!(
+        (trial, finding.code, finding.location.as_ref().unwrap().1),
+        (Trial::Refused, Code::Refused, 15)
+    );
     assert!(finding.what.ends_with("the value of `role`: unknown word … in \"…\""), "{}", finding.what);
     assert_eq!((checked.values.harmless, checked.values.harmful), (0, 1));
 }

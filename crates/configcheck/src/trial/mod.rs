@@ -9,7 +9,7 @@ mod plan;
 mod redact;
 mod stand_ins;
 
-use crate::checked::{Checked, Code, Doubt, Place, quoted};
+use crate::checked::{Checked, Code, ConfigLocation, Uncertainty, quoted};
 use crate::stanza::Config;
 use host::{Host, Outcome};
 use plan::{Item, Plan, minimal_start, path_in_sandbox};
@@ -19,7 +19,7 @@ use vaultquake_input::ConfigText;
 use vaultquake_model::error::{Context, Result};
 
 /// A value or a whole stanza, with the reason why it is not verified.
-pub type Judged<'c> = (Place<'c>, &'c str, Option<Doubt>);
+pub type Judged<'c> = (ConfigLocation<'c>, &'c str, Option<Uncertainty>);
 
 /// What became of the server's start.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,11 +43,11 @@ pub fn run<'c>(
     let plan = Plan::new(config, texts, host);
     let (trial, otherwise) = match host.start(&plan.start(plan.items.len(), true)) {
         Outcome::Accepted => (Trial::Accepted, None),
-        Outcome::Undecided(why) => return Err(why.into()),
+        Outcome::Undecided(reason) => return Err(reason.into()),
         Outcome::Refused { has_started, message } => {
             let shown = redact(&message, config);
             let cause = cause(&plan, host, has_started, &message);
-            let cause = cause.explain(|why| format!("it refused (`{shown}`), but {why}"))?;
+            let cause = cause.explain(|reason| format!("it refused (`{shown}`), but {reason}"))?;
             let effect = if has_started { "does not become active" } else { "does not start" };
             let (at, name, fix) = match cause {
                 Some(Item { setting, .. }) => {
@@ -56,7 +56,7 @@ pub fn run<'c>(
                 }
                 None => {
                     let fix = "look for a missing option or a malformed block; then check again";
-                    (place_in(&message, config, texts), "this configuration".to_owned(), fix)
+                    (location_in(&message, config, texts), "this configuration".to_owned(), fix)
                 }
             };
             checked.error(
@@ -65,11 +65,12 @@ pub fn run<'c>(
                 format!("{} {effect} with {name}: {shown}", config.release),
                 fix,
             );
-            (Trial::Refused, Some(Doubt::AfterRefusal))
+            (Trial::Refused, Some(Uncertainty::AfterRefusal))
         }
     };
-    let items = plan.items.iter().map(|item| (item.setting.at, item.setting.key, item.doubt.or(otherwise)));
-    let stanzas = plan.replaced.iter().map(|(at, name)| (*at, *name, Some(Doubt::Service)));
+    let items =
+        plan.items.iter().map(|item| (item.setting.at, item.setting.key, item.uncertainty.or(otherwise)));
+    let stanzas = plan.replaced.iter().map(|(at, name)| (*at, *name, Some(Uncertainty::Service)));
     Ok((trial, items.chain(stanzas).collect()))
 }
 
@@ -98,7 +99,7 @@ fn cause<'p, 'c>(
     let item = low.checked_sub(1).map(|index| &plan.items[index]);
     let is_missed = |other: &Item| {
         let is_beside = item.is_none_or(|item| std::ptr::eq(item.stanza, other.stanza));
-        is_beside && other.doubt == Some(Doubt::Placeholder) && other.tried == Edit::LeaveOut
+        is_beside && other.uncertainty == Some(Uncertainty::Placeholder) && other.tried == Edit::LeaveOut
     };
     if plan.items.iter().any(is_missed) {
         return Err("the cause may be a placeholder that was left out");
@@ -110,11 +111,13 @@ fn cause<'p, 'c>(
 }
 
 /// The line that a message names as `At LINE:COLUMN`, or else the first stanza of a kind that it names.
-fn place_in<'c>(message: &str, config: &Config<'c>, texts: &'c [ConfigText]) -> Place<'c> {
+fn location_in<'c>(message: &str, config: &Config<'c>, texts: &'c [ConfigText]) -> ConfigLocation<'c> {
     let file = (0..texts.len()).find(|index| message.contains(&path_in_sandbox(*index)));
     let path = texts[file.unwrap_or(0)].path.as_path();
     let line = message.split_once("At ").and_then(|(_, rest)| rest.split_once(':')?.0.parse().ok());
     let mut stanzas = config.stanzas.iter().filter(|stanza| file.is_none() || stanza.at.path == path);
     let named = stanzas.find(|stanza| !stanza.name.is_empty() && message.contains(stanza.name));
-    line.map(|line| Place { path, line }).or(named.map(|stanza| stanza.at)).unwrap_or(Place { path, line: 1 })
+    line.map(|line| ConfigLocation { path, line })
+        .or(named.map(|stanza| stanza.at))
+        .unwrap_or(ConfigLocation { path, line: 1 })
 }

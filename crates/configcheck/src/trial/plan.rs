@@ -2,7 +2,7 @@
 
 use super::host::{CERTIFICATE, CONTROL_ADDRESS, FOLDER, Host, KEY, Start};
 use super::stand_ins::{self, API_ADDR, CLUSTER_ADDR, Edit, STORE, StandIns};
-use crate::checked::{Doubt, Place};
+use crate::checked::{ConfigLocation, Uncertainty};
 use crate::options::{Section, is_of_every_storage};
 use crate::stanza::{Config, Setting, Stanza};
 use serde_json::json;
@@ -28,7 +28,7 @@ pub struct Item<'c> {
     pub stanza: &'c Stanza<'c>,
     pub setting: Setting<'c>,
     pub tried: Edit,
-    pub doubt: Option<Doubt>,
+    pub uncertainty: Option<Uncertainty>,
     neutral: Edit,
 }
 
@@ -42,7 +42,7 @@ struct Splice<'c> {
 pub struct Plan<'c> {
     pub items: Vec<Item<'c>>,
     /// The stanzas that are replaced or left out as a whole.
-    pub replaced: Vec<(Place<'c>, &'static str)>,
+    pub replaced: Vec<(ConfigLocation<'c>, &'static str)>,
     texts: &'c [ConfigText],
     /// What every start has.
     splices: Vec<Splice<'c>>,
@@ -67,9 +67,9 @@ impl<'c> Plan<'c> {
             splices.extend(of_stanza(config, stanza, is_remote_storage));
             for setting in config.values(stanza) {
                 if !is_remote_storage || is_of_every_storage(setting.key) {
-                    let (tried, doubt) = stand_ins.choose(config, stanza, setting, items.len());
+                    let (tried, uncertainty) = stand_ins.choose(config, stanza, setting, items.len());
                     let neutral = stand_ins::neutral(stanza, setting, items.len());
-                    items.push(Item { stanza, setting, tried, doubt, neutral });
+                    items.push(Item { stanza, setting, tried, uncertainty, neutral });
                 }
             }
         }

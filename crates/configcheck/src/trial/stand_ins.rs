@@ -1,7 +1,7 @@
 //! What replaces each value that depends on another service or on the server's machine.
 
 use super::host::{CERTIFICATE, FOLDER, Host, KEY};
-use crate::checked::Doubt;
+use crate::checked::Uncertainty;
 use crate::options::Section;
 use crate::stanza::{Config, Setting, Stanza};
 use crate::syntax;
@@ -78,52 +78,57 @@ impl<'h> StandIns<'h> {
         stanza: &Stanza,
         setting: Setting,
         number: usize,
-    ) -> (Edit, Option<Doubt>) {
+    ) -> (Edit, Option<Uncertainty>) {
         let key = setting.key.to_lowercase();
         let neutral = neutral(stanza, setting, number);
         let is_store = key == "path" && stanza.name.ends_with("storage");
         if is_among(&key, OF_SERVICES) {
-            return (Edit::LeaveOut, Some(Doubt::Service));
+            return (Edit::LeaveOut, Some(Uncertainty::Service));
         } else if is_among(&key, OF_THE_MACHINE) {
-            return (Edit::LeaveOut, Some(Doubt::Machine));
+            return (Edit::LeaveOut, Some(Uncertainty::Machine));
         } else if setting.has_template() {
-            return (neutral, Some(Doubt::Placeholder));
+            return (neutral, Some(Uncertainty::Placeholder));
         }
         match (key.as_str(), setting.value) {
             // A slower election would only prolong the trial.
             ("performance_multiplier", _) if matches!(setting.number(), Some(1..=100)) => (neutral, None),
             ("disable_mlock", _) if config.release.is_vault() && setting.flag() != Some(true) => {
-                (Edit::Keep, Some(Doubt::Machine))
+                (Edit::Keep, Some(Uncertainty::Machine))
             }
             ("retry_join", _) if stanza.section == Section::Raft => self.joins_in_string(setting),
             (_, Hcl::Scalar(Value::String(text))) if text.is_empty() => {
                 if is_store || stanza.name.is_empty() && matches!(&*key, "api_addr" | "cluster_addr") {
-                    (neutral, Some(Doubt::Environment))
+                    (neutral, Some(Uncertainty::Environment))
                 } else {
                     (Edit::Keep, None)
                 }
             }
             (_, Hcl::Scalar(Value::String(text))) => {
                 let path = Path::new(text);
-                let unless_here = |folder: &Path| (!self.host.has_folder(folder)).then_some(Doubt::Path);
+                let unless_here =
+                    |folder: &Path| (!self.host.has_folder(folder)).then_some(Uncertainty::Path);
                 let is_socket = key == "address" && stanza.name == "listener" && stanza.is("unix");
                 match (stanza.name, key.as_str()) {
                     _ if is_store => (neutral, unless_here(path)),
                     ("", key) if is_among(key, FOLDERS) => (replace("/tmp"), unless_here(path)),
                     (_, key) if is_socket || matches!(key, "pid_file" | "log_file") => {
-                        let doubt = if self.host.has_folder(path) {
-                            Some(Doubt::Path)
+                        let uncertainty = if self.host.has_folder(path) {
+                            Some(Uncertainty::Path)
                         } else {
                             unless_here(Path::new(".").join(path).parent().unwrap_or(path))
                         };
-                        (replace(format!("/run/{number}")), doubt)
+                        (replace(format!("/run/{number}")), uncertainty)
                     }
                     (_, key) if is_among(key, PEM_FILES) => self.pem_file(stanza, path, neutral),
                     ("listener", "address" | "cluster_address")
                     | ("telemetry", "statsd_address" | "statsite_address" | "dogstatsd_addr") => self
                         .socket_address(
                             text,
-                            if stanza.name == "listener" { Doubt::Machine } else { Doubt::Service },
+                            if stanza.name == "listener" {
+                                Uncertainty::Machine
+                            } else {
+                                Uncertainty::Service
+                            },
                         ),
                     ("retry_join", "leader_api_addr") => (replace(self.url(text)), None),
                     _ => (Edit::Keep, None),
@@ -134,13 +139,13 @@ impl<'h> StandIns<'h> {
     }
 
     /// A certificate and its key must match, so a stanza gets either all of its own files or none.
-    fn pem_file(&mut self, stanza: &Stanza, path: &Path, neutral: Edit) -> (Edit, Option<Doubt>) {
+    fn pem_file(&mut self, stanza: &Stanza, path: &Path, neutral: Edit) -> (Edit, Option<Uncertainty>) {
         let is_here = |setting: Setting| {
             setting.text().is_some_and(|path| path.starts_with('/') && self.host.has_file(Path::new(&path)))
         };
         if !stanza.settings().filter(|setting| is_among(&setting.key.to_lowercase(), PEM_FILES)).all(is_here)
         {
-            return (neutral, Some(Doubt::Path));
+            return (neutral, Some(Uncertainty::Path));
         }
         let inside = format!("{FOLDER}/{}.pem", self.shown.len());
         self.shown.push((path.to_owned(), PathBuf::from(&inside)));
@@ -148,7 +153,7 @@ impl<'h> StandIns<'h> {
     }
 
     /// Only the host is replaced, so that the server judges the rest.
-    fn socket_address(&mut self, text: &str, doubt: Doubt) -> (Edit, Option<Doubt>) {
+    fn socket_address(&mut self, text: &str, uncertainty: Uncertainty) -> (Edit, Option<Uncertainty>) {
         let is_everywhere = |host: &str| {
             syntax::ip(host).is_some_and(|ip| ip.is_unspecified() || ip.is_ipv4() && ip.is_loopback())
         };
@@ -157,7 +162,7 @@ impl<'h> StandIns<'h> {
             Some((host, _)) if is_everywhere(host) => (Edit::Keep, None),
             // `%` precedes the interface of an IPv6 address.
             Some((host, port)) if syntax::is_host(host) || host.contains('%') => {
-                (replace(format!("{}:{port}", self.loopback(host))), Some(doubt))
+                (replace(format!("{}:{port}", self.loopback(host))), Some(uncertainty))
             }
             _ => (Edit::Keep, None),
         }
@@ -178,12 +183,12 @@ impl<'h> StandIns<'h> {
         format!("127.1.{}.{}", index / 250, 1 + index % 250)
     }
 
-    fn joins_in_string(&mut self, setting: Setting) -> (Edit, Option<Doubt>) {
+    fn joins_in_string(&mut self, setting: Setting) -> (Edit, Option<Uncertainty>) {
         let Some(mut joins) = syntax::joins_in_string(setting) else { return (Edit::Keep, None) };
         for (key, value) in joins.iter_mut().flatten() {
             match (key.as_str(), value.as_str()) {
                 ("leader_api_addr", Some(url)) => *value = Value::String(self.url(url)),
-                _ => return (Edit::LeaveOut, Some(Doubt::Service)),
+                _ => return (Edit::LeaveOut, Some(Uncertainty::Service)),
             }
         }
         (replace(Value::from_iter(joins).to_string()), None)

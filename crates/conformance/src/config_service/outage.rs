@@ -30,7 +30,7 @@ struct Values {
 }
 
 pub fn register(cases: &mut Cases) {
-    for (id, meaning, response, words) in [
+    for (id, meaning, response, phrase) in [
         (
             "config-service/unavailable/create-fails-as-documented",
             "while the cluster is down, a creation fails: \"Cannot create configuration: Vault is not \
@@ -56,7 +56,7 @@ pub fn register(cases: &mut Cases) {
             let refused = seen(&service, response).await?;
             refused.is_one_of(&[500, 502, 503])?;
             let literal = format!("Cannot create/update configuration: {}", REFUSAL[0]);
-            says(&refused, &[&format!("{words}{}", REFUSAL[0]), &literal])?;
+            says(&refused, &[&format!("{phrase}{}", REFUSAL[0]), &literal])?;
             Ok(())
         });
     }

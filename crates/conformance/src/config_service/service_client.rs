@@ -176,9 +176,9 @@ pub fn found(value: &str, bytes: &[u8]) -> Checked<bool> {
 /// Expects one of these texts anywhere in the response, because the document gives the words but not the
 /// field.
 pub fn says<'a>(response: &'a Response, one_of: &[&str]) -> Checked<&'a Response> {
-    let words = one_of.join("` or `");
-    response.that("", &format!("contains `{words}`"), |body| {
+    let listed = one_of.join("` or `");
+    response.that("", &format!("contains `{listed}`"), |body| {
         let text = body.to_string();
-        one_of.iter().any(|words| text.contains(words))
+        one_of.iter().any(|phrase| text.contains(phrase))
     })
 }

@@ -208,8 +208,8 @@ impl TlsSettings {
         } else {
             let (ca, origin, name) = trusted_ca(options, variable, take)?;
             let material = TlsMaterial::from_files(&ca, files).map_err(|error| match error {
-                EndpointError::BadFile { what: "ca_cert", why } => {
-                    usage(format!("{origin} {}: {why}", shown(&ca)))
+                EndpointError::BadFile { what: "ca_cert", why: reason } => {
+                    usage(format!("{origin} {}: {reason}", shown(&ca)))
                 }
                 other => usage(other),
             })?;

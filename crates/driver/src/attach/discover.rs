@@ -138,14 +138,14 @@ async fn members(client: &Client, asked: &str) -> Result<Vec<DiscoveredNode>, Cl
 /// balancer, is not used.
 fn running_nodes(nodes: &Value, asked: &str) -> Option<Vec<DiscoveredNode>> {
     let nodes = nodes.as_array().filter(|nodes| !nodes.is_empty())?;
-    let own = |node: &Value, field: &str| {
+    let unique_value = |node: &Value, field: &str| {
         let is_own = nodes.iter().filter(|other| other[field] == node[field]).count() == 1;
         if is_own { node[field].as_str().map(str::to_owned) } else { None }
     };
     let names: Option<Vec<String>> =
-        nodes.iter().map(|node| own(node, "hostname").filter(|id| is_id(id))).collect();
+        nodes.iter().map(|node| unique_value(node, "hostname").filter(|id| is_id(id))).collect();
     let found = nodes.iter().enumerate().map(|(index, node)| {
-        let reported = own(node, "api_address").and_then(|address| api_address(&address));
+        let reported = unique_value(node, "api_address").and_then(|address| api_address(&address));
         let remarks =
             [(node["active_node"] == true, "leads"), (reported.is_none(), "its address is a guess")];
         let guess = || guessed(asked, without_scheme(node["cluster_address"].as_str()?));

@@ -108,8 +108,8 @@ mod tests {
             })
         };
         let node = leading_at(String::new()).await;
-        let own = node.endpoint.url.as_str();
-        for (leader, is_reachable) in [(own, true), ("http://127.0.0.1:1", false)] {
+        let node_url = node.endpoint.url.as_str();
+        for (leader, is_reachable) in [(node_url, true), ("http://127.0.0.1:1", false)] {
             let front = leading_at(leader.to_owned()).await;
             let front = front.endpoint.url.as_str();
             let file = with(&[("VAULT_ADDR", front), ("VAULT_TOKEN", "hunter2")]).await.0.unwrap();
@@ -117,7 +117,7 @@ mod tests {
             let services: Vec<_> = file.services.iter().map(|service| service.api_addr.as_str()).collect();
             assert_eq!(
                 (nodes, services),
-                if is_reachable { (vec![own], vec![front]) } else { (vec![front], vec![]) }
+                if is_reachable { (vec![node_url], vec![front]) } else { (vec![front], vec![]) }
             );
         }
     }

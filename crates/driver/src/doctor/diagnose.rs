@@ -89,10 +89,12 @@ fn docker(probes: &Probes) -> Diagnosis {
     const WAY: &str = "Debian: apt install docker.io, and join the group `docker`; the other backends need \
                        no container engine";
     match &probes.docker {
-        Err(why) => missing(DOCKER, why.as_str(), WAY),
-        Ok(EngineInfo { unsuitable: Some(why), version, os, .. }) => works(
+        Err(reason) => missing(DOCKER, reason.as_str(), WAY),
+        Ok(EngineInfo { unsuitable: Some(reason), version, os, .. }) => works(
             DOCKER,
-            format!("can run scenarios, with the load in a container, because {why}; engine {version}, {os}"),
+            format!(
+                "can run scenarios, with the load in a container, because {reason}; engine {version}, {os}"
+            ),
         ),
         Ok(EngineInfo { version, api_version, os, .. }) => works(
             DOCKER,
@@ -199,12 +201,14 @@ fn links(probes: &Probes) -> Diagnosis {
         Ok(Ok(means)) => {
             works(NAME, format!("nftables inside a node's network namespace; packets are delayed by {means}"))
         }
-        Ok(Err(why)) => {
-            works(NAME, format!("nftables inside a node's network namespace, but no delays: {why}"))
+        Ok(Err(reason)) => {
+            works(NAME, format!("nftables inside a node's network namespace, but no delays: {reason}"))
         }
-        Err(why) => {
-            missing(NAME, why.as_str(), "run as root, with nftables installed (Debian: apt install nftables)")
-        }
+        Err(reason) => missing(
+            NAME,
+            reason.as_str(),
+            "run as root, with nftables installed (Debian: apt install nftables)",
+        ),
     }
 }
 
@@ -235,7 +239,7 @@ pub(super) fn hosts(lacks: Option<String>) -> Diagnosis {
     const NAME: &str = "sandbox of hosts";
     match lacks {
         None => works(NAME, "your files can run as they are"),
-        Some(why) => missing(NAME, "your files are rewritten, so no assessment is on track", why),
+        Some(reason) => missing(NAME, "your files are rewritten, so no assessment is on track", reason),
     }
 }
 
@@ -243,9 +247,9 @@ pub(super) fn loop_disks(lacks: Option<String>) -> Diagnosis {
     const NAME: &str = "loop devices";
     match lacks {
         None => works(NAME, "nodes can get disks that lose power"),
-        Some(why) => missing(
+        Some(reason) => missing(
             NAME,
-            why,
+            reason,
             "run as root with e2fsprogs; without it `power-loss`, `fail-disk` and `hang-disk` are not available",
         ),
     }
@@ -254,9 +258,9 @@ pub(super) fn loop_disks(lacks: Option<String>) -> Diagnosis {
 pub(super) fn clock(name: &'static str, unsupported: Option<String>) -> Diagnosis {
     match unsupported {
         None => works(name, "it can be shifted without touching the clock of this machine"),
-        Some(why) => missing(
+        Some(reason) => missing(
             name,
-            why,
+            reason,
             "run on the x86-64 machine that has the nodes, as a user who may use ptrace; without it the \
              fault `clock` is not available",
         ),
@@ -272,7 +276,7 @@ fn clients(probes: &Probes) -> Diagnosis {
     };
     let seen = probes.clients.iter().map(|(client, seen)| match seen {
         Ok(at) => format!("{client} found ({at})"),
-        Err(why) => format!("{client} not found ({why})"),
+        Err(reason) => format!("{client} not found ({reason})"),
     });
     let detail =
         format!("the server's own command line is available; {}", seen.collect::<Vec<_>>().join("; "));

@@ -7,13 +7,13 @@ use vaultquake_cluster::backend::docker::engine_lacks;
 use vaultquake_cluster::backend::{Ability, capabilities};
 use vaultquake_cluster::docker::Engine;
 
-/// Each further row has the name of its ability. `place` is that of the row for the clock.
-pub(super) fn add(all: &mut Vec<Diagnosis>, place: usize) {
+/// Each further row has the name of its ability. `index` is that of the row for the clock.
+pub(super) fn add(all: &mut Vec<Diagnosis>, index: usize) {
     let Some(engine) = runtime().ok().and_then(|runtime| runtime.block_on(Engine::connect()).ok()) else {
         return;
     };
     let lacks = |ability| engine_lacks(&engine, engine.check().is_err(), ability);
-    all.insert(place, diagnose::clock(CONTAINER_CLOCK, lacks(Ability::ShiftClock)));
+    all.insert(index, diagnose::clock(CONTAINER_CLOCK, lacks(Ability::ShiftClock)));
     for ability in Ability::ALL.into_iter().filter(|ability| *ability != Ability::ShiftClock) {
         if let Some(reason) =
             lacks(ability).filter(|reason| Some(reason) != capabilities::of_docker(ability).lacks().as_ref())

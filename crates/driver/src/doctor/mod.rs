@@ -20,15 +20,15 @@ use vaultquake_cluster::server::ProvisionOptions;
 /// Examines this machine. Takes about a second and changes nothing. `reports` is the folder for run folders.
 pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
     let mut all = diagnose(&probe(options, reports));
-    let place = all.iter().position(|seen| seen.name == "PostgreSQL").map_or(0, |index| index + 1);
-    all.insert(place, diagnose::consul(vaultquake_cluster::services::find_consul()));
-    let place = all.iter().position(|seen| seen.name == diagnose::PAUSING).map_or(0, |index| index + 1);
-    all.insert(place, diagnose::hosts(vaultquake_cluster::hosts::lacks_namespaces()));
-    all.insert(place, diagnose::loop_disks(lacks_loop_disks()));
+    let position = all.iter().position(|seen| seen.name == "PostgreSQL").map_or(0, |index| index + 1);
+    all.insert(position, diagnose::consul(vaultquake_cluster::services::find_consul()));
+    let index = all.iter().position(|seen| seen.name == diagnose::PAUSING).map_or(0, |index| index + 1);
+    all.insert(index, diagnose::hosts(vaultquake_cluster::hosts::lacks_namespaces()));
+    all.insert(index, diagnose::loop_disks(lacks_loop_disks()));
     if all.iter().any(|seen| seen.name == diagnose::DOCKER && seen.state == State::Works) {
-        engine_limits::add(&mut all, place);
+        engine_limits::add(&mut all, index);
     }
-    all.insert(place, diagnose::clock(diagnose::PROCESS_CLOCK, process_clock::unsupported()));
+    all.insert(index, diagnose::clock(diagnose::PROCESS_CLOCK, process_clock::unsupported()));
     all
 }
 

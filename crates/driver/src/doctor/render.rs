@@ -27,7 +27,7 @@ pub fn render(diagnoses: &[Diagnosis]) -> String {
     for AbilityRow { ability, process, attach, docker } in ability_table(diagnoses) {
         let cells = [process, Some(attach), docker];
         let [process, attach, docker] =
-            cells.map(|cell| cell.map_or_else(|| "missing".to_owned(), |can| words(can, &mut notes)));
+            cells.map(|cell| cell.map_or_else(|| "missing".to_owned(), |can| state_label(can, &mut notes)));
         let _ = writeln!(text, "{:<32}  {process:<7}  {attach:<24}  {docker}", ability.name());
     }
     for (number, note) in (1..).zip(notes) {
@@ -37,7 +37,7 @@ pub fn render(diagnoses: &[Diagnosis]) -> String {
 }
 
 /// The reasons are too long for a cell. They follow below the table, each one once.
-fn words(capability: Capability, notes: &mut Vec<&str>) -> String {
+fn state_label(capability: Capability, notes: &mut Vec<&str>) -> String {
     match capability {
         Capability::Yes => "yes".to_owned(),
         Capability::AsRoot => "as root".to_owned(),

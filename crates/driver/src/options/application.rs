@@ -83,7 +83,7 @@ impl ApplicationOptions {
 fn read(path: &Path) -> Result<ConfigFile> {
     let text = vaultquake_input::read_text(path)?;
     parse_secrets(&text)
-        .map_err(|error| format!("{}:{}: {}; {}", path.display(), error.line, error.why, error.help))?;
+        .map_err(|error| format!("{}:{}: {}; {}", path.display(), error.line, error.reason, error.help))?;
     Ok(ConfigFile { path: path.to_owned(), text })
 }
 

@@ -43,7 +43,7 @@ pub struct CheckOptions {
                         · 3 no access to the cluster · 64 invalid arguments")]
 pub struct KubeCheckOptions {
     #[command(flatten)]
-    pub place: KubeLocation,
+    pub location: KubeLocation,
     /// Read the objects from this file instead: `kubectl get -o yaml` or `helm template`; `-` is standard
     /// input
     #[arg(value_parser = path_parser(), long, value_name = "FILE", conflicts_with = "context")]

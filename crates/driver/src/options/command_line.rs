@@ -10,18 +10,20 @@ use serde::{Serialize, Serializer};
 use serde_json::Value;
 
 /// The words after the program's name, without defaults. Fails if a path is not UTF-8.
-pub fn words<O: Args + Serialize>(command: &'static str, options: &O) -> serde_json::Result<Vec<String>> {
+pub fn arguments<O: Args + Serialize>(command: &'static str, options: &O) -> serde_json::Result<Vec<String>> {
     let options = serde_json::to_value(options)?;
-    let mut words = vec![command.to_owned()];
+    let mut arguments = vec![command.to_owned()];
     for arg in O::augment_args(Command::new(command)).get_arguments() {
-        push_option(arg, &options, &mut words);
+        push_option(arg, &options, &mut arguments);
     }
-    Ok(words)
+    Ok(arguments)
 }
 
 pub fn for_shell(command: &'static str, options: &(impl Args + Serialize)) -> String {
-    match words(command, options) {
-        Ok(words) => words.iter().fold("vaultquake".to_owned(), |line, word| line + " " + &shell_quote(word)),
+    match arguments(command, options) {
+        Ok(arguments) => {
+            arguments.iter().fold("vaultquake".to_owned(), |line, word| line + " " + &shell_quote(word))
+        }
         Err(error) => format!("vaultquake {command} … # {error}"),
     }
 }
@@ -61,6 +63,6 @@ fn push_option(arg: &Arg, options: &Value, words: &mut Vec<String>) {
 
 /// Looks into flattened groups too, which may have the name of one of their fields.
 fn field<'v>(options: &'v Value, name: &str) -> Option<&'v Value> {
-    let own = options.get(name).filter(|value| !value.is_object());
-    own.or_else(|| options.as_object()?.values().find_map(|group| field(group, name)))
+    let value = options.get(name).filter(|value| !value.is_object());
+    value.or_else(|| options.as_object()?.values().find_map(|group| field(group, name)))
 }

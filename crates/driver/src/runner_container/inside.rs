@@ -25,7 +25,7 @@ pub fn serve() -> Exit {
 
 /// The process ends when the command outside has the folder, or is gone.
 fn run_job() -> Result<std::convert::Infallible> {
-    RunnerContext::own().ok_or("this command is started by Vaultquake, not by people")?;
+    RunnerContext::current().ok_or("this command is started by Vaultquake, not by people")?;
     // Dropping it would wait for standard input.
     let runtime = std::mem::ManuallyDrop::new(runtime()?);
     let control = runtime.block_on(connect_to_command())?;

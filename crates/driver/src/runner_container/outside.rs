@@ -31,19 +31,19 @@ pub fn run_beside_nodes(
     if !matches!(request.backend, BackendChoice::Docker { .. }) {
         return run_blocking(request, folder, started_at, zero, progress, stop);
     }
-    let failed = |why: Error| RunError::SetUp(why.into());
+    let failed = |reason: Error| RunError::SetUp(reason.into());
     let runtime = runtime().map_err(|error| failed(error.into()))?;
-    let (engine, why) =
+    let (engine, reason) =
         runtime.block_on(unless_stopped(stop, prepare(&request, &*progress))).map_err(failed)?;
-    let why = match (why, container_needs::refusal(&engine, &request.scenario)) {
-        (Some(why), None) => why,
-        (Some(why), Some(what)) if engine.check().is_err() => {
-            return Err(RunError::Unsupported { backend: "docker", what: format!("{what} ({why})") });
+    let reason = match (reason, container_needs::refusal(&engine, &request.scenario)) {
+        (Some(reason), None) => reason,
+        (Some(reason), Some(what)) if engine.check().is_err() => {
+            return Err(RunError::Unsupported { backend: "docker", what: format!("{what} ({reason})") });
         }
         _ => return run_blocking(request, folder, started_at, zero, progress, stop),
     };
     let unused = if request.saved_states.is_some() { "; it has no store for --reuse" } else { "" };
-    let remark = format!("the load runs in a container beside the nodes, because {why}{unused}");
+    let remark = format!("the load runs in a container beside the nodes, because {reason}{unused}");
     progress.note(&remark);
     request.overrides.push(remark);
     let run = Run { engine, folder, progress: &*progress, stop };
@@ -62,17 +62,17 @@ async fn prepare(request: &RunRequest, progress: &dyn Progress) -> Result<(Engin
     {
         engine.named_image(image, &mut |text| progress.note(text)).await?;
     }
-    let mut why = engine.info().unsuitable.clone();
+    let mut reason = engine.info().unsuitable.clone();
     if let BackendChoice::Docker { image, program, upgrade_to, .. } = &request.backend
         && !rustix::process::geteuid().is_root()
     {
         for (image, program) in upgrade_to.iter().chain([&(image.clone(), program.clone())]) {
             if !engine.image_config(image).await?.is_plain(program) {
-                why.get_or_insert("the image's files belong to its own user".into());
+                reason.get_or_insert("the image's files belong to its own user".into());
             }
         }
     }
-    Ok((engine, why))
+    Ok((engine, reason))
 }
 
 struct Run<'r> {
@@ -132,9 +132,9 @@ impl Run<'_> {
                 Some(Update::Note(text)) => self.progress.note(&text),
                 Some(Update::Status(status)) => self.progress.status(&status),
                 Some(Update::End(end)) => match (unpack(input, self.folder.root()), end) {
-                    (Ok(()), End::Failed(why)) => {
+                    (Ok(()), End::Failed(reason)) => {
                         return Ok(End::Failed(
-                            why.replace(RunnerContext::VOLUME, &self.folder.root().to_string_lossy()),
+                            reason.replace(RunnerContext::VOLUME, &self.folder.root().to_string_lossy()),
                         ));
                     }
                     (Ok(()), end) => return Ok(end),

@@ -4,7 +4,7 @@
 //! reserves the cores that it needs while all its nodes serve, although it takes less during setup and
 //! outages. What a request costs on this machine and server is learnt from the runs that have passed.
 
-use crate::schedule::{BusyShare, Places};
+use crate::schedule::{BusyShare, Slots};
 use vaultquake_cluster::machine;
 use vaultquake_judge::night::Measured;
 use vaultquake_model::{CpuSeconds, InvariantId, ObjectiveId, Scenario, Verdict, Workload};
@@ -61,7 +61,7 @@ impl Admission {
     /// `jobs` is that of `--jobs`.
     pub fn new(jobs: Option<u16>) -> Self {
         Self {
-            runs_max: jobs.unwrap_or_else(|| Places::of_this_machine(WEIGHT).now),
+            runs_max: jobs.unwrap_or_else(|| Slots::of_this_machine(WEIGHT).now),
             cores: machine::facts().cores.into(),
             busy_share: BusyShare::watch(),
             busy_cores: 0.0,
@@ -101,12 +101,12 @@ impl Admission {
 
     /// `reserved` has each run that is going on.
     pub fn has_room(&self, scenario: &Scenario, reserved: &[Reservation]) -> bool {
-        let own = self.reserve(scenario);
+        let needed = self.reserve(scenario);
         let taken =
             self.busy_cores.max(self.foreign_cores + reserved.iter().map(|run| run.cores).sum::<f64>());
-        let needs_headroom = reserved.iter().chain([&own]).any(|run| run.needs_headroom);
+        let needs_headroom = reserved.iter().chain([&needed]).any(|run| run.needs_headroom);
         let usable = USABLE_SHARE * self.cores - if needs_headroom { HEADROOM_CORES } else { 0.0 };
-        reserved.is_empty() || reserved.len() < self.runs_max.into() && taken + own.cores <= usable
+        reserved.is_empty() || reserved.len() < self.runs_max.into() && taken + needed.cores <= usable
     }
 }
 
@@ -147,7 +147,7 @@ mod tests {
     fn a_quiet_moment_gives_no_room_that_is_reserved_and_one_run_always_has_room() {
         let plan = shipped(0);
         let mut admission = Admission { cores: 2.0, ..Admission::new(Some(4)) };
-        let [heavy, light] = [0, 3].map(|place| &plan.tonight[place].planned.scenario);
+        let [heavy, light] = [0, 3].map(|index| &plan.tonight[index].planned.scenario);
         let reserved = [admission.reserve(heavy)];
         assert!(admission.has_room(light, &reserved) && !admission.has_room(heavy, &reserved));
         admission.foreign_cores = 1.0;

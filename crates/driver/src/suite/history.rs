@@ -41,7 +41,7 @@ impl HistoryFile {
         )
     }
 
-    pub fn own(&self) -> NightHistory {
+    pub fn of_this_suite(&self) -> NightHistory {
         self.histories.get(&self.key).cloned().unwrap_or_default()
     }
 
@@ -60,8 +60,8 @@ impl HistoryFile {
         })
     }
 
-    pub fn write(&mut self, own: NightHistory, out: &RunFolder) -> Result<(), RecordError> {
-        self.histories.insert(self.key.clone(), own);
+    pub fn write(&mut self, history: NightHistory, out: &RunFolder) -> Result<(), RecordError> {
+        self.histories.insert(self.key.clone(), history);
         out.write_whole(FILE, &serde_json::to_vec(self).expect("model types serialise")).map(drop)
     }
 }

@@ -35,12 +35,12 @@ type Servers = BTreeMap<ServerKey, Result<ServerUnderTest, SkipReason>>;
 struct SkipReason {
     /// This machine lacks something. The entry is skipped and is not an error.
     missing: bool,
-    words: String,
+    message: String,
 }
 
 impl From<CommandError> for SkipReason {
     fn from(error: CommandError) -> Self {
-        Self { missing: error.missing, words: error.why }
+        Self { missing: error.missing, message: error.why }
     }
 }
 
@@ -87,12 +87,12 @@ impl Launcher {
         let outcome = match prepared {
             // A cluster on the newest release has no upgrade, and --deny-skips must not fail for that.
             Err(reason) if reason.missing && entry.has_guessed_upgrade => {
-                return Err((LeftOutFor::Unsupported, reason.words));
+                return Err((LeftOutFor::Unsupported, reason.message));
             }
-            Err(reason) if reason.missing => return Err((LeftOutFor::Skipped, reason.words)),
+            Err(reason) if reason.missing => return Err((LeftOutFor::Skipped, reason.message)),
             Err(reason) => {
-                console.line(&format!("{}: {}", entry.item, reason.words));
-                RunOutcome::HarnessError(HarnessError { is_of_setup: true, ..reason.words.into() })
+                console.line(&format!("{}: {}", entry.item, reason.message));
+                RunOutcome::HarnessError(HarnessError { is_of_setup: true, ..reason.message.into() })
             }
             Ok(target) => {
                 let job = Job { place: 0, planned: &entry.planned, seed: entry.seed };
@@ -157,11 +157,11 @@ pub fn put_on_twin(
     twin: &Arc<dyn ClusterDescription>,
 ) -> Result<()> {
     if twin.is_whole()
-        && let Some(own) = &twin.spec().server
+        && let Some(cluster_server) = &twin.spec().server
     {
         let named = item.upgrade.as_ref().map(|pair| &pair.from).or(item.server.as_ref());
-        if let Some(named) = named.filter(|named| *named != own) {
-            bail!("the suite runs it on {named}, and your cluster runs {own}");
+        if let Some(named) = named.filter(|named| *named != cluster_server) {
+            bail!("the suite runs it on {named}, and your cluster runs {cluster_server}");
         }
         if planned.scenario.replaces_versions() && item.upgrade.is_none() {
             bail!("it upgrades your cluster; name the next version with --to");
@@ -182,7 +182,7 @@ fn prepare<'s>(
     terminal: &Console,
 ) -> Result<&'s ServerUnderTest, SkipReason> {
     let mut progress = |text: &str| terminal.line(text);
-    let missing = |error: Error| SkipReason { missing: true, words: error.into() };
+    let missing = |error: Error| SkipReason { missing: true, message: error.into() };
     let SuiteEntry { item, planned, has_guessed_upgrade, .. } = entry;
     let scenario = &mut planned.scenario;
     let server = &options.server.server;
@@ -210,7 +210,7 @@ fn prepare<'s>(
     }
     let target = found.as_mut().map_err(|reason| reason.clone())?;
     storage::apply(options, scenario, &mut progress)
-        .map_err(|error| SkipReason { missing: false, words: error.into() })?;
+        .map_err(|error| SkipReason { missing: false, message: error.into() })?;
     storage::check_consul(scenario, target).map_err(missing)?;
     if storage::needs_postgres(scenario, options) && target.postgres.is_none() {
         target.find_postgres(&mut progress)?;

@@ -129,7 +129,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     terms.needs_comparison = baseline.is_some();
     if baseline.is_none() && plan.policy.fail_on == FailOn::News {
         terms.commit = TrackedFiles::find(&typed.like.like).and_then(|files| files.commit());
-        match Baseline::of_earlier_night(&history.own(), typed, &terminal, &interrupts) {
+        match Baseline::of_earlier_night(&history.of_this_suite(), typed, &terminal, &interrupts) {
             Ok(earlier) => baseline = Some(earlier),
             Err(error) => terms.why_no_baseline = Some(error.into()),
         }

@@ -34,7 +34,7 @@ impl Night {
         let figures =
             [(i64::from(date.year()), 1_000_000), (date.month().into(), 10_000), (date.day().into(), 100)];
         // 2026-11-23 begins with seed 2026112300, so each night has its own seeds and a seed shows its night.
-        let first_seed: i64 = figures.iter().map(|(figure, place)| figure * place).sum();
+        let first_seed: i64 = figures.iter().map(|(figure, weight)| figure * weight).sum();
         let number = |value: i64| u64::try_from(value).unwrap_or(0);
         Self { number: number(days.into()), first_seed: seed.unwrap_or(number(first_seed)) }
     }
@@ -158,7 +158,7 @@ impl LoadedSuite {
         for (group, items) in self.suite.groups.iter().zip(&self.groups) {
             let count = items.len();
             nights = nights.max(group.nights(count));
-            for (place, (item, planned)) in items.iter().enumerate() {
+            for (index, (item, planned)) in items.iter().enumerate() {
                 let entry = |repetition: u16| SuiteEntry {
                     item: item.clone(),
                     planned: planned.clone(),
@@ -166,8 +166,8 @@ impl LoadedSuite {
                     estimate: estimated_duration(&planned.scenario, item.backend).0,
                     has_guessed_upgrade: self.has_guessed_upgrade && item.upgrade.is_some(),
                 };
-                let turn = group.turn_in(place, count, night.number);
-                let why = match turn {
+                let turn = group.turn_in(index, count, night.number);
+                let reason = match turn {
                     0 => {
                         tonight.extend((0..group.repeat).map(entry));
                         continue;
@@ -175,7 +175,7 @@ impl LoadedSuite {
                     1 => "it is scheduled for tomorrow night".to_owned(),
                     later => format!("it is scheduled in {later} nights"),
                 };
-                left_out.push(LeftOut { item: item.clone(), reason: LeftOutFor::Rotation, why });
+                left_out.push(LeftOut { item: item.clone(), reason: LeftOutFor::Rotation, why: reason });
                 if self.policy.uses_spare_time {
                     spare.push((turn, entry(0)));
                 }

@@ -64,7 +64,7 @@ impl Queue {
 
     /// It will run alone.
     pub fn repeat(&mut self, entry: SuiteEntry) {
-        if self.keeps_its_place(&entry) {
+        if self.keeps_its_position(&entry) {
             self.waiting.push_front(entry);
         } else {
             self.deferred.push_front(entry);
@@ -80,7 +80,7 @@ impl Queue {
         self.has_baseline && entry.item.group == self.benchmark
     }
 
-    fn keeps_its_place(&self, entry: &SuiteEntry) -> bool {
+    fn keeps_its_position(&self, entry: &SuiteEntry) -> bool {
         !self.is_parallel || entry.item.group == self.benchmark
     }
 
@@ -106,14 +106,14 @@ impl Queue {
         // If no run has got as far as its load, more would fail in the same way.
         if self.waiting.is_empty() && !self.took.is_zero() {
             let in_time = self.spare.iter().enumerate().filter(|(_, entry)| can_be_repeated(entry));
-            if let Some((place, _)) = in_time.take(LOOKAHEAD).find(|(_, entry)| can_start(entry)) {
-                return Next::Spare(self.spare.remove(place));
+            if let Some((index, _)) = in_time.take(LOOKAHEAD).find(|(_, entry)| can_start(entry)) {
+                return Next::Spare(self.spare.remove(index));
             }
         }
         let movable =
-            self.waiting.iter().take_while(|entry| !self.keeps_its_place(entry) && can_be_repeated(entry));
-        let place = movable.take(LOOKAHEAD).position(can_start);
-        match place.and_then(|place| self.waiting.remove(place)) {
+            self.waiting.iter().take_while(|entry| !self.keeps_its_position(entry) && can_be_repeated(entry));
+        let index = movable.take(LOOKAHEAD).position(can_start);
+        match index.and_then(|index| self.waiting.remove(index)) {
             Some(entry) if is_exclusive(&entry) => {
                 self.deferred.push_back(entry);
                 return self.next(elapsed, running, has_room);

@@ -52,7 +52,7 @@ impl SuiteRunner {
         history: HistoryFile,
         terminal: Arc<Console>,
     ) -> Self {
-        evidence.history = history.own();
+        evidence.history = history.of_this_suite();
         plan.prefer_overdue(&evidence.history);
         let mut queue = Queue::new(&plan);
         let options = &launcher.cluster.options;
@@ -117,10 +117,11 @@ impl SuiteRunner {
                         self.add_spare(entry);
                         continue;
                     }
-                    Next::TooLate(entry, why) => {
+                    Next::TooLate(entry, reason) => {
                         let has_run = self.report.runs.iter().any(|run| run.item == entry.item);
-                        let why = if has_run { format!("it is not repeated, because {why}") } else { why };
-                        self.leave_out(&entry.item, LeftOutFor::Budget, why);
+                        let reason =
+                            if has_run { format!("it is not repeated, because {reason}") } else { reason };
+                        self.leave_out(&entry.item, LeftOutFor::Budget, reason);
                         continue;
                     }
                     Next::Parallel(entry) => {
@@ -177,7 +178,7 @@ impl SuiteRunner {
         self.evidence.spare.push(entry.item.clone());
         match put_on_twin(&mut entry, &self.launcher.cluster.twin) {
             Ok(()) => self.queue.add(entry),
-            Err(why) => self.leave_out(&entry.item, LeftOutFor::Unsupported, why.into()),
+            Err(reason) => self.leave_out(&entry.item, LeftOutFor::Unsupported, reason.into()),
         }
     }
 
@@ -191,9 +192,11 @@ impl SuiteRunner {
             self.terminal.line(&format!("{} with the earlier files", entry.item));
             let mut entry = entry.clone();
             let fitted = put_on_twin(&mut entry, &launcher.cluster.twin).map_err(String::from);
-            match fitted.and_then(|()| launch(launcher, &entry, alone, interrupts).map_err(|(_, why)| why)) {
+            match fitted
+                .and_then(|()| launch(launcher, &entry, alone, interrupts).map_err(|(_, reason)| reason))
+            {
                 Ok(run) => self.evidence.against.get_or_insert_default().push(run),
-                Err(why) => self.terminal.line(&format!("not run with the earlier files: {why}")),
+                Err(reason) => self.terminal.line(&format!("not run with the earlier files: {reason}")),
             }
         }
         self.record(entry, launched);
@@ -202,7 +205,7 @@ impl SuiteRunner {
     fn record(&mut self, entry: SuiteEntry, launched: Launched) {
         let run = match launched {
             Ok(run) => run,
-            Err((reason, why)) => return self.leave_out(&entry.item, reason, why),
+            Err((reason, cause)) => return self.leave_out(&entry.item, reason, cause),
         };
         // A run that never started says nothing about the pace.
         if let Some(folder) = &run.listed.folder {
@@ -223,10 +226,10 @@ impl SuiteRunner {
     }
 
     /// Lists the item once, even if it was to run several times.
-    fn leave_out(&mut self, item: &SuiteItem, reason: LeftOutFor, why: String) {
+    fn leave_out(&mut self, item: &SuiteItem, reason: LeftOutFor, cause: String) {
         if !self.report.left_out.iter().any(|left| left.item == *item && left.reason == reason) {
-            self.terminal.line(&format!("not run: {item}: {}: {why}", reason.words()));
-            self.report.left_out.push(LeftOut { item: item.clone(), reason, why });
+            self.terminal.line(&format!("not run: {item}: {}: {cause}", reason.words()));
+            self.report.left_out.push(LeftOut { item: item.clone(), reason, why: cause });
         }
     }
 
@@ -378,10 +381,10 @@ mod tests {
         let mut runner = begin(plan, options);
         assert!(runner.queue.pending().count() > 0);
         runner.run_all(&Interrupts::listen().unwrap()).unwrap();
-        let why = |left: &LeftOut| {
+        let reason = |left: &LeftOut| {
             left.reason == LeftOutFor::Skipped && left.why.contains("no version before vault=")
         };
-        assert!(runner.report.runs.is_empty() && runner.report.left_out.iter().any(why));
+        assert!(runner.report.runs.is_empty() && runner.report.left_out.iter().any(reason));
     }
 
     #[test]

@@ -69,7 +69,7 @@ impl Merged {
         }
         files.sort_by_key(|(_, file)| file.report.started_at);
         let newest = &files.last()?.1;
-        if read_suite(root).is_some_and(|own| own.started_at > newest.report.started_at) {
+        if read_suite(root).is_some_and(|report| report.started_at > newest.report.started_at) {
             return None;
         }
         let mut by_number = BTreeMap::new();

@@ -48,8 +48,8 @@ pub fn terms(
     }
     let are_promises_own =
         twin.is_whole() || scenarios.first().is_some_and(|scenario| scenario.blueprint_file.is_some());
-    let own = if are_promises_own { &promises[..] } else { &[] };
-    let unpromised_latencies = if is_built_in { unpromised_latencies(plan, own) } else { Vec::new() };
+    let promised = if are_promises_own { &promises[..] } else { &[] };
+    let unpromised_latencies = if is_built_in { unpromised_latencies(plan, promised) } else { Vec::new() };
     accepted.retain(|entry| entry.product.is_none_or(|product| product == options.server.product()));
     NightEvidence {
         fail_on: plan.policy.fail_on,
@@ -65,12 +65,12 @@ pub fn terms(
     }
 }
 
-fn unpromised_latencies(plan: &Plan, own: &[Objective]) -> Vec<Objective> {
+fn unpromised_latencies(plan: &Plan, promised: &[Objective]) -> Vec<Objective> {
     let scenarios = plan.tonight.iter().chain(&plan.spare).map(|entry| &entry.planned.scenario);
     scenarios
         .flat_map(|scenario| scenario.blueprint.objectives.iter().filter(|limit| scenario.expects(&limit.id)))
         .filter(|limit| ServiceLevel::of(&limit.id).is_some_and(|level| level.is_latency()))
-        .filter(|limit| own.iter().all(|promise| promise.id != limit.id))
+        .filter(|limit| promised.iter().all(|promise| promise.id != limit.id))
         .cloned()
         .collect()
 }

@@ -1,7 +1,7 @@
 //! A case in words. Its steps are counted from 1.
 
 use crate::case::{Case, Condition, Relation};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::player::Responses;
 use crate::request::{Action, Argument, Reference, Request, Role, StepId};
 use crate::response::{Response, first_difference, redacted, shown};
@@ -51,7 +51,7 @@ pub fn steps(case: &Case, evidence: &Responses) -> Vec<String> {
             let race = if case.race == Some(step.id) { ", at the same time as the next" } else { "" };
             format!("{number}. {}{race} → {outcome}", line(request, &label))
         }
-        Action::Event(event) => format!("{number}. {}", event.words()),
+        Action::Event(event) => format!("{number}. {}", event.description()),
         Action::Wait(time) => format!("{number}. wait {:.1} s", time.as_secs_f64()),
     });
     lines.collect()
@@ -62,8 +62,9 @@ pub fn observation(case: &Case, evidence: &Responses) -> String {
     let is_routine = |condition: &Condition| {
         let is_in_race =
             case.race.is_some_and(|race| number(case, condition.left.step) > number(case, race) + 1);
-        let is_precaution =
-            case.race.is_none() && case.law == Law::TakesEffect && condition.right == Value::Null.into();
+        let is_precaution = case.race.is_none()
+            && case.invariant == Invariant::TakesEffect
+            && condition.right == Value::Null.into();
         is_precaution
             || condition.relation == Relation::Equals && condition.left.keys.len() == 1 && !is_in_race
     };
@@ -79,7 +80,7 @@ pub fn observation(case: &Case, evidence: &Responses) -> String {
         sentences = outcomes.collect();
         sentences.reverse();
         let last = case.essential_steps().last().and_then(|&step| evidence.get(step));
-        if matches!(case.law, Law::Ends | Law::TakesEffect | Law::Spelling)
+        if matches!(case.invariant, Invariant::Ends | Invariant::TakesEffect | Invariant::Spelling)
             && last.is_some_and(Response::is_success)
         {
             sentences.push("It should have been refused.".to_owned());

@@ -63,7 +63,7 @@ pub fn scenario(case: &Case) -> String {
          }}\nload:\n  - {{ workload: {workload}, route: leader, rate: 50/s }}\nsteady: \
          3s\ntimeline:\n{timeline}expect:\n  - {{ read: sys/policies/acl/the-finding-shows, on: leader, \
          status: 404, as: operator }}\n",
-        case.law.name(),
+        case.invariant.name(),
         json!(format!("The run fails if this finding shows: {}", case.id())),
     )
 }

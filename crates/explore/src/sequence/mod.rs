@@ -5,8 +5,8 @@ mod requests;
 mod upheavals;
 
 use crate::cluster::Topology;
-use crate::laws::credentials::Credential;
-use crate::laws::{namespaces, quotas};
+use crate::invariants::credentials::Credential;
+use crate::invariants::{namespaces, quotas};
 use crate::request::{Event, Method, Request};
 use crate::session::{Exchange, Session};
 use crate::vocabulary::Mount;

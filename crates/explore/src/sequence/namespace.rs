@@ -1,8 +1,8 @@
 //! The namespace in which some sequences run.
 
 use super::{Sequence, Theme};
-use crate::laws::events;
-use crate::laws::nodes::Upheaval;
+use crate::invariants::events;
+use crate::invariants::nodes::Upheaval;
 use crate::request::{Argument, Method, Request};
 use crate::session::{Exchange, SETTLE};
 

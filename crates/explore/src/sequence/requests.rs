@@ -4,9 +4,11 @@ use super::{Part, Sequence, Theme};
 use crate::case::Case;
 use crate::cluster::Topology;
 use crate::generator::SHORT_TTL_SECONDS;
-use crate::law::Law;
-use crate::laws::credentials::{self, Credential};
-use crate::laws::{batches, certificates, effects, lists, nodes, permissions, quotas, spelling, writes};
+use crate::invariant::Invariant;
+use crate::invariants::credentials::{self, Credential};
+use crate::invariants::{
+    batches, certificates, effects, lists, nodes, permissions, quotas, spelling, writes,
+};
 use crate::request::{Argument, Method, Operation, Request, Role};
 use crate::session::Exchange;
 use crate::vocabulary::{Mount, VOCABULARY};
@@ -283,7 +285,7 @@ impl<'a> Sequence<'_, 'a> {
         }
         if exchange.response.is_refusal() {
             let is_used_up = self.accepted.contains(&exchange.request.to(Role::Leader));
-            spelling::check(session, &exchange, Case::new(Law::Spelling, ""), is_used_up);
+            spelling::check(session, &exchange, Case::new(Invariant::Spelling, ""), is_used_up);
             exchange = nodes::check_refusal(session, &exchange).unwrap_or(exchange);
         }
         if exchange.response.is_success() {

@@ -1,8 +1,8 @@
 //! What happens to the cluster or the mount between two rounds of requests.
 
 use super::Sequence;
-use crate::laws::nodes::Upheaval;
-use crate::laws::{events, lists, nodes};
+use crate::invariants::nodes::Upheaval;
+use crate::invariants::{events, lists, nodes};
 use crate::request::{Event, Method, Request};
 use crate::session::{Exchange, SETTLE};
 use crate::vocabulary::{Mount, VOCABULARY};

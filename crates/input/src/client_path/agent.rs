@@ -197,7 +197,7 @@ impl Rewriting {
     }
 
     fn interval(&mut self, file: &Hcl, asked: Option<Span>) -> Result<Span, ConfigError> {
-        let own = match scalar(&file.all("template_config"), INTERVAL) {
+        let interval = match scalar(&file.all("template_config"), INTERVAL) {
             None => INTERVAL_DEFAULT,
             Some(value) => {
                 let text = value.as_str().map_or_else(|| value.to_string(), str::to_owned);
@@ -207,10 +207,10 @@ impl Rewriting {
                 text.parse().or_else(|_| format!("{text}s").parse()).map_err(unread)?
             }
         };
-        if let Some(asked) = asked.filter(|asked| *asked != own) {
-            self.changes.push(format!("`{INTERVAL}` is {own}, tested at {asked}"));
+        if let Some(asked) = asked.filter(|asked| *asked != interval) {
+            self.changes.push(format!("`{INTERVAL}` is {interval}, tested at {asked}"));
         }
-        Ok(asked.unwrap_or(own))
+        Ok(asked.unwrap_or(interval))
     }
 
     /// One template, with the options of the user's first.
@@ -330,7 +330,7 @@ mod tests {
         for (text, reason) in
             [("storage \"raft\" {}", "no `auto_auth`"), ("cache {}\nexit_after_auth = true", "ends it")]
         {
-            assert!(rewritten(text).unwrap_err().why.contains(reason), "{text}");
+            assert!(rewritten(text).unwrap_err().reason.contains(reason), "{text}");
         }
     }
 }

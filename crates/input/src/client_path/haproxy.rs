@@ -1,6 +1,6 @@
 //! Rewrites a haproxy.cfg so that it leads to the nodes of a run and nowhere else.
 
-use super::haproxy_sections::{Line, Sections};
+use super::haproxy_sections::{HaproxyLine, Sections};
 use super::rewritten::{
     BalancerAddresses, BalancerConfig, CA_FILE, CERTIFICATE_FILE, ConfigError, FIXED_CHECK_MARK,
     fewer_servers, is_in, is_of_a_keyword, left_out, name, unsupported,
@@ -111,7 +111,7 @@ pub(super) fn rewrite(
     Ok(BalancerConfig { text: lines.join("\n") + "\n", has_tls, needs_stream_module: false, changes })
 }
 
-fn bind_line(with_tls: Option<&Line>, at: &BalancerAddresses) -> Result<String, ConfigError> {
+fn bind_line(with_tls: Option<&HaproxyLine>, at: &BalancerAddresses) -> Result<String, ConfigError> {
     let Some(line) = with_tls else { return Ok(format!("  bind {}", at.listen)) };
     let alpn = line.words.iter().copied().skip_while(|word| *word != "alpn").take(2);
     let words: Vec<_> = ["bind", at.listen, "ssl", "crt", CERTIFICATE_FILE].into_iter().chain(alpn).collect();
@@ -130,7 +130,7 @@ struct Rewriting<'a> {
 
 impl Rewriting<'_> {
     /// A line of a proxy or its defaults.
-    fn line(&mut self, line: &Line) -> Result<Option<String>, ConfigError> {
+    fn line(&mut self, line: &HaproxyLine) -> Result<Option<String>, ConfigError> {
         let first = line.word(0);
         let second = line.word(1);
         let third = line.word(2);
@@ -228,7 +228,11 @@ impl Rewriting<'_> {
     }
 
     /// The options from word `first` on, without those for TLS and for other addresses.
-    fn server_options<'t>(&mut self, line: &Line<'t>, first: usize) -> Result<Vec<&'t str>, ConfigError> {
+    fn server_options<'t>(
+        &mut self,
+        line: &HaproxyLine<'t>,
+        first: usize,
+    ) -> Result<Vec<&'t str>, ConfigError> {
         let mut words = line.words.iter().copied().skip(first);
         let mut options = Vec::new();
         while let Some(word) = words.next() {
@@ -247,7 +251,7 @@ impl Rewriting<'_> {
     }
 
     /// TLS to the nodes follows the blueprint. Certificates are verified if the user's line does that.
-    fn tls_options(&mut self, index: usize, server: &Line) -> Vec<&'static str> {
+    fn tls_options(&mut self, index: usize, server: &HaproxyLine) -> Vec<&'static str> {
         let defaults = self.sections.applying(index, "default-server");
         let mut words: Vec<&str> = server.words.clone();
         words.extend(defaults.flat_map(|line| &line.words));
@@ -287,7 +291,7 @@ impl Rewriting<'_> {
 }
 
 /// A rule that depends on production's clients, files or secrets, and that chooses no node.
-fn may_turn_away(line: &Line) -> bool {
+fn may_turn_away(line: &HaproxyLine) -> bool {
     let mentions = |part| line.words.iter().any(|word| word.to_lowercase().contains(part));
     let is_plain = is_in(ACTIONS, line.word(1))
         && !["if", "unless", "deny", "reject"].iter().any(|word| line.has(word))
@@ -298,7 +302,7 @@ fn may_turn_away(line: &Line) -> bool {
 }
 
 /// A variable would be empty here, and its default could stand for any words.
-fn kept(line: &Line, words: &[&str]) -> Result<String, ConfigError> {
+fn kept(line: &HaproxyLine, words: &[&str]) -> Result<String, ConfigError> {
     let has_variable = |word: &&str| {
         let is_a_name = |rest: &str| rest.starts_with(|c: char| c.is_alphabetic() || "{_.".contains(c));
         word.contains('"') && word.split('$').skip(1).any(is_a_name)
@@ -382,7 +386,7 @@ mod tests {
             ("listen other\n server a outside:1", 0, "several sections"),
         ] {
             let error = rewritten(&format!("{PASSING}{more}"), None, true).unwrap_err();
-            assert!(error.line == line && error.why.contains(reason), "{more}: {error:?}");
+            assert!(error.line == line && error.reason.contains(reason), "{more}: {error:?}");
         }
     }
 

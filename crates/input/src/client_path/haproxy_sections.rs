@@ -6,13 +6,13 @@ use std::collections::{HashMap, HashSet};
 const SECTIONS: &str = "global defaults frontend listen backend resolvers peers mailers ring program \
                         userlist cache log-forward log-profile fcgi-app http-errors crt-store traces acme";
 
-pub struct Line<'t> {
+pub struct HaproxyLine<'t> {
     pub number: usize,
     /// As they are written, with quotes and backslashes. Never empty.
     pub words: Vec<&'t str>,
 }
 
-impl<'t> Line<'t> {
+impl<'t> HaproxyLine<'t> {
     /// Empty beyond the last word.
     pub fn word(&self, index: usize) -> &'t str {
         self.words.get(index).copied().unwrap_or_default()
@@ -30,8 +30,8 @@ impl<'t> Line<'t> {
 }
 
 pub struct Section<'t> {
-    pub head: Line<'t>,
-    pub lines: Vec<Line<'t>>,
+    pub head: HaproxyLine<'t>,
+    pub lines: Vec<HaproxyLine<'t>>,
     /// The index of the `defaults` that it inherits from.
     defaults: Option<usize>,
 }
@@ -45,15 +45,15 @@ impl<'t> Section<'t> {
         self.head.word(1)
     }
 
-    pub fn with(&self, keywords: &'static str) -> impl Iterator<Item = &Line<'t>> {
+    pub fn with(&self, keywords: &'static str) -> impl Iterator<Item = &HaproxyLine<'t>> {
         self.lines.iter().filter(move |line| is_in(keywords, line.word(0)))
     }
 
-    pub fn backends(&self) -> impl Iterator<Item = &Line<'t>> {
+    pub fn backends(&self) -> impl Iterator<Item = &HaproxyLine<'t>> {
         self.with("default_backend use_backend")
     }
 
-    pub fn servers(&self) -> impl Iterator<Item = &Line<'t>> {
+    pub fn servers(&self) -> impl Iterator<Item = &HaproxyLine<'t>> {
         self.with("server server-template")
     }
 }
@@ -67,7 +67,7 @@ impl<'t> Sections<'t> {
         let mut named_defaults = HashMap::new();
         for (text, number) in text.lines().zip(1..) {
             let open_quote = || ConfigError::new(number, "a closing quote is missing", "add it");
-            let line = Line { number, words: words(text).ok_or_else(open_quote)? };
+            let line = HaproxyLine { number, words: words(text).ok_or_else(open_quote)? };
             // Both branches of a conditional block count.
             if line.words.is_empty() || line.word(0).starts_with('.') {
                 continue;
@@ -105,14 +105,14 @@ impl<'t> Sections<'t> {
     }
 
     /// The lines that apply to a section, the one that wins first.
-    pub fn applying(&self, index: usize, keywords: &'static str) -> impl Iterator<Item = &Line<'t>> {
+    pub fn applying(&self, index: usize, keywords: &'static str) -> impl Iterator<Item = &HaproxyLine<'t>> {
         let lines = self.lineage(index).flat_map(|index| self.0[index].lines.iter().rev());
         lines.filter(move |line| is_in(keywords, line.word(0)))
     }
 
     /// The section that clients connect to, then its backends.
     pub fn in_use(&self, name: Option<&str>) -> Result<Vec<usize>, ConfigError> {
-        let mut used = vec![self.entrance(name)?];
+        let mut used = vec![self.ingress(name)?];
         let entrance = &self.0[used[0]];
         let is_by_name = |word: &&str| word.to_lowercase().contains("(host") || word.contains("_sni");
         let by_name = entrance.lines.iter().find(|line| line.words.iter().any(is_by_name));
@@ -135,7 +135,7 @@ impl<'t> Sections<'t> {
         Ok(used)
     }
 
-    fn entrance(&self, name: Option<&str>) -> Result<usize, ConfigError> {
+    fn ingress(&self, name: Option<&str>) -> Result<usize, ConfigError> {
         let find = |kinds: &str| -> Vec<usize> {
             let fits = |it: &Section| {
                 let leads_somewhere = it.servers().chain(it.backends()).next().is_some();

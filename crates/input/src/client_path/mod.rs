@@ -19,7 +19,7 @@ pub use agent::{
     AgentAddresses, AgentConfig, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,
     agent_config,
 };
-pub use haproxy_sections::{Line, Section, Sections};
+pub use haproxy_sections::{HaproxyLine, Section, Sections};
 pub use nginx_directives::Directive;
 pub use nginx_route::NginxRoute;
 pub use rewritten::{

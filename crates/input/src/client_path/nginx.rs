@@ -166,8 +166,9 @@ impl Rewriting<'_> {
             let trust = format!("trusted_certificate {CA_FILE}");
             let options = [&format!("protocols {PROTOCOLS}"), "verify on", "name localhost", &trust];
             lines.extend(options.map(|option| format!("proxy_ssl_{option};")));
-            let own = ["certificate", "certificate_key"].iter().filter(|_| self.at.nodes_need_certificate);
-            lines.extend(own.map(|part| format!("proxy_ssl_{part} {CERTIFICATE_FILE};")));
+            let client_files =
+                ["certificate", "certificate_key"].iter().filter(|_| self.at.nodes_need_certificate);
+            lines.extend(client_files.map(|part| format!("proxy_ssl_{part} {CERTIFICATE_FILE};")));
         }
         lines
     }
@@ -337,7 +338,7 @@ mod tests {
             ("http { include conf.d/*; }".to_owned(), 0, "no `proxy_pass`"),
         ] {
             let error = rewritten(&text, None, true).unwrap_err();
-            assert!(error.line == line && error.why.contains(reason), "{text}: {error:?}");
+            assert!(error.line == line && error.reason.contains(reason), "{text}: {error:?}");
         }
         assert!(rewritten(&other, Some("vault"), true).is_ok());
     }

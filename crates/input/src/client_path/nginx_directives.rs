@@ -135,6 +135,6 @@ mod tests {
         for (text, line) in [("a;\nb", 2), ("a {\nb;", 1), ("a;\n}", 2), ("a {\nb }", 2), ("\na 'b;", 2)] {
             assert_eq!(Directive::parse(text).err().map(|error| error.line), Some(line), "{text}");
         }
-        assert!(Directive::parse(&"a {".repeat(99)).is_err_and(|error| error.why.contains("deeply")));
+        assert!(Directive::parse(&"a {".repeat(99)).is_err_and(|error| error.reason.contains("deeply")));
     }
 }

@@ -14,13 +14,13 @@ pub const FIXED_CHECK_MARK: &str = "# The protocol of the check does not follow 
 pub struct ConfigError {
     /// 0 if the error concerns the whole file.
     pub line: usize,
-    pub why: String,
+    pub reason: String,
     pub help: String,
 }
 
 impl ConfigError {
     pub(super) fn new(line: usize, reason: impl Into<String>, help: impl Into<String>) -> Self {
-        Self { line, why: reason.into(), help: help.into() }
+        Self { line, reason: reason.into(), help: help.into() }
     }
 }
 

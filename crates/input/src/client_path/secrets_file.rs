@@ -13,7 +13,7 @@ pub type ApplicationSecrets = BTreeMap<String, Option<Map<String, Value>>>;
 
 /// The error quotes nothing of the text.
 pub fn parse_secrets(text: &str) -> Result<ApplicationSecrets, ConfigError> {
-    let error = |line, why: String| ConfigError { line, why, help: HELP.into() };
+    let error = |line, reason: String| ConfigError { line, reason, help: HELP.into() };
     let secrets: ApplicationSecrets = serde_saphyr::from_str(text).map_err(|cause| {
         error(cause.location().map_or(1, |at| at.line() as usize), "this is no path with its fields".into())
     })?;
@@ -38,7 +38,7 @@ mod tests {
     fn an_error_has_its_line_and_no_value() {
         for wrong in ["kv/b: hunter2", "hunter2: {}", "/kv/b: { a: hunter2 }"] {
             let error = parse_secrets(&format!("kv/a:\n{wrong}\n")).unwrap_err();
-            assert!(error.line == 2 && !error.why.contains("hunter2"), "{wrong}: {error:?}");
+            assert!(error.line == 2 && !error.reason.contains("hunter2"), "{wrong}: {error:?}");
         }
     }
 }

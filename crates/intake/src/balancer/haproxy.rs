@@ -5,7 +5,7 @@ use super::haproxy_check::{HttpCheck, value_of};
 use super::responses::PLAIN_TO_TLS;
 use crate::address::{Address, names_the_server};
 use std::collections::BTreeSet;
-use vaultquake_input::client_path::{ConfigError, Line, Section, Sections};
+use vaultquake_input::client_path::{ConfigError, HaproxyLine, Section, Sections};
 use vaultquake_model::Span;
 
 /// Conditions on these may have secrets, or hold only in production.
@@ -22,12 +22,12 @@ pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
         parsed => parsed?,
     };
     if sections.0.len() > SECTIONS_MAX {
-        let why = format!("it has more than {SECTIONS_MAX} sections");
+        let reason = format!("it has more than {SECTIONS_MAX} sections");
         let help = "use a copy with those of the cluster";
-        return Err(ConfigError { line: 0, why, help: help.to_owned() });
+        return Err(ConfigError { line: 0, reason, help: help.to_owned() });
     }
     let Some(backend) = Backend::find(&sections) else { return Ok(None) };
-    let entrance = backend.entrance();
+    let entrance = backend.ingress();
     let section = Some(sections.0[entrance].name().to_owned());
     Ok(Some((backend.behaviour(), section)))
 }
@@ -61,16 +61,16 @@ impl<'s> Backend<'s> {
     }
 
     /// The line that gives a server this option: its own, or a `default-server`.
-    pub fn line_with(&self, server: &'s Line<'s>, option: &str) -> Option<&'s Line<'s>> {
+    pub fn line_with(&self, server: &'s HaproxyLine<'s>, option: &str) -> Option<&'s HaproxyLine<'s>> {
         let defaults = self.sections.applying(self.index, "default-server");
         std::iter::once(server).chain(defaults).find(|line| options(line).any(|word| word == option))
     }
 
-    pub fn value(&self, server: &'s Line<'s>, option: &str) -> Option<&'s str> {
+    pub fn value(&self, server: &'s HaproxyLine<'s>, option: &str) -> Option<&'s str> {
         options(self.line_with(server, option)?).skip_while(|word| *word != option).nth(1)
     }
 
-    pub fn is_checked(&self, server: &'s Line<'s>) -> bool {
+    pub fn is_checked(&self, server: &'s HaproxyLine<'s>) -> bool {
         self.line_with(server, "check").is_some() && !server.has("no-check")
     }
 
@@ -82,17 +82,17 @@ impl<'s> Backend<'s> {
         HttpCheck::of(self.sections, self.index)
     }
 
-    pub fn inter(&self, server: &'s Line<'s>) -> Span {
+    pub fn inter(&self, server: &'s HaproxyLine<'s>) -> Span {
         self.value(server, "inter").and_then(|time| duration(time, "ms")).unwrap_or(Span::from_secs(2))
     }
 
     /// The port to which the server's check goes.
-    pub fn checked_port(&self, server: &'s Line<'s>) -> Option<u16> {
+    pub fn checked_port(&self, server: &'s HaproxyLine<'s>) -> Option<u16> {
         self.value(server, "port").map_or(address(server).port, |port| port.parse().ok())
     }
 
     /// A check inherits `ssl` only if it has no address or port of its own.
-    pub fn checks_with_tls(&self, server: &'s Line<'s>) -> bool {
+    pub fn checks_with_tls(&self, server: &'s HaproxyLine<'s>) -> bool {
         let has =
             |option: &str| self.line_with(server, option).is_some() && !server.has(&format!("no-{option}"));
         has("check-ssl") || has("ssl") && !has("port") && !has("addr") && !has("no-check-ssl")
@@ -124,7 +124,7 @@ impl<'s> Backend<'s> {
     }
 
     /// The time to drop the server and to take it again, with HAProxy's defaults.
-    pub fn times(&self, server: &'s Line<'s>) -> [Span; 2] {
+    pub fn times(&self, server: &'s HaproxyLine<'s>) -> [Span; 2] {
         let time = |option| duration(self.value(server, option)?, "ms");
         let inter = self.inter(server);
         [("fall", 3, inter), ("rise", 2, time("downinter").unwrap_or(inter))].map(
@@ -198,7 +198,7 @@ impl<'s> Backend<'s> {
 
     /// A frontend that leads only to the cluster, by conditions that hold in a rewritten file too; or else
     /// the backend itself.
-    fn entrance(&self) -> usize {
+    fn ingress(&self) -> usize {
         let sections = self.sections;
         let name = self.section().name();
         let is_cluster = |index: &usize| Self { sections, index: *index }.likeness() > 0;
@@ -214,16 +214,16 @@ impl<'s> Backend<'s> {
     }
 }
 
-fn address(server: &Line) -> Address {
+fn address(server: &HaproxyLine) -> Address {
     Address::of(server.word(if server.word(0) == "server-template" { 3 } else { 2 }))
 }
 
-fn options<'s>(line: &'s Line<'s>) -> impl Iterator<Item = &'s str> {
+fn options<'s>(line: &'s HaproxyLine<'s>) -> impl Iterator<Item = &'s str> {
     line.words.iter().copied().skip(if line.word(0) == "default-server" { 1 } else { 3 })
 }
 
 /// The lines that choose a backend: `use_backend`, and the ACLs that it names.
-fn conditions<'s>(section: &'s Section<'s>) -> impl Iterator<Item = &'s Line<'s>> {
+fn conditions<'s>(section: &'s Section<'s>) -> impl Iterator<Item = &'s HaproxyLine<'s>> {
     let words = section.with("use_backend").flat_map(|line| line.words.iter().skip(2));
     let names: BTreeSet<_> = words.map(|word| word.trim_start_matches('!')).collect();
     section.with("acl use_backend").filter(move |line| line.word(0) != "acl" || names.contains(line.word(1)))

@@ -2,13 +2,13 @@
 
 use super::responses::HealthRequest;
 use regex_lite::Regex;
-use vaultquake_input::client_path::{Line, Sections};
+use vaultquake_input::client_path::{HaproxyLine, Sections};
 
 pub(crate) struct HttpCheck<'s> {
     /// The line that has the URI.
-    pub line: &'s Line<'s>,
+    pub line: &'s HaproxyLine<'s>,
     pub request: HealthRequest<'s>,
-    rules: Vec<&'s Line<'s>>,
+    rules: Vec<&'s HaproxyLine<'s>>,
 }
 
 impl<'s> HttpCheck<'s> {
@@ -29,7 +29,7 @@ impl<'s> HttpCheck<'s> {
     }
 
     /// Its lines `http-check ACTION`.
-    pub fn rules(&self, action: &'static str) -> impl Iterator<Item = &'s Line<'s>> {
+    pub fn rules(&self, action: &'static str) -> impl Iterator<Item = &'s HaproxyLine<'s>> {
         self.rules.iter().copied().filter(move |line| line.word(1) == action)
     }
 
@@ -63,7 +63,7 @@ impl<'s> HttpCheck<'s> {
     }
 }
 
-fn fits(expect: &Line, status: u16) -> Option<bool> {
+fn fits(expect: &HaproxyLine, status: u16) -> Option<bool> {
     let is_match = if let Some(list) = value_of(expect, "status") {
         let contains = |range: &str| {
             let (first, last) = range.split_once('-').unwrap_or((range, range));
@@ -77,7 +77,7 @@ fn fits(expect: &Line, status: u16) -> Option<bool> {
     Some(is_match != expect.has("!"))
 }
 
-pub(super) fn value_of<'s>(line: &Line<'s>, key: &str) -> Option<&'s str> {
+pub(super) fn value_of<'s>(line: &HaproxyLine<'s>, key: &str) -> Option<&'s str> {
     line.words.iter().copied().skip_while(|word| *word != key).nth(1)
 }
 

@@ -35,14 +35,12 @@ pub(crate) fn recognise(source: &Source) -> Option<Result<Balancer>> {
             servers: behaviour.count().map(|count| u8::try_from(count).unwrap_or(u8::MAX)),
             check_timeout: behaviour.check_timeout,
             switch_time: behaviour.switch_time,
-            place: source.place(behaviour.line),
+            location: source.location(behaviour.line),
         })
     });
-    Some(
-        balancer.map_err(|ConfigError { line, why, help }| {
-            format!("{}: {why}; {help}", source.place(line)).into()
-        }),
-    )
+    Some(balancer.map_err(|ConfigError { line, reason, help }| {
+        format!("{}: {reason}; {help}", source.location(line)).into()
+    }))
 }
 
 pub(crate) fn behaviour(balancer: &Balancer) -> Option<Behaviour> {
@@ -90,6 +88,6 @@ impl Behaviour {
             _ => return Ok(()),
         };
         let help = "drills go to the nodes without it; to test it, use a copy that lists each node";
-        Err(ConfigError { line: self.line, why: reason.to_owned(), help: help.to_owned() })
+        Err(ConfigError { line: self.line, reason: reason.to_owned(), help: help.to_owned() })
     }
 }

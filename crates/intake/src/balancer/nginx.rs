@@ -19,7 +19,7 @@ pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
     if !target.contains([':', '.']) && (target.starts_with('$') || !has_upstreams) {
         let reason = "the file does not show where this leads";
         let help = "use a copy that names and has its `upstream`";
-        return Err(ConfigError { line: route.pass.line, why: reason.to_owned(), help: help.to_owned() });
+        return Err(ConfigError { line: route.pass.line, reason: reason.to_owned(), help: help.to_owned() });
     }
     // A target with `@` has a password.
     Ok(Some((upstream.behaviour(), (!target.contains('@')).then(|| target.to_owned()))))

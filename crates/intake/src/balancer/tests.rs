@@ -64,7 +64,7 @@ fn read(text: &str) -> Option<Result<Balancer>> {
 fn the_part_for_the_api_is_found() {
     for (text, section, seconds, line) in [(HAPROXY, Some("api"), 16, 26), (NGINX, Some("secrets"), 10, 3)] {
         let it = read(text).unwrap().unwrap();
-        assert_eq!((it.section.as_deref(), it.servers, it.place.line), (section, Some(3), line));
+        assert_eq!((it.section.as_deref(), it.servers, it.location.line), (section, Some(3), line));
         assert_eq!(it.switch_time, Span::from_secs(seconds));
     }
 }

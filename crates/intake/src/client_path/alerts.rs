@@ -3,7 +3,7 @@
 use super::server_files::ServerFiles;
 use super::telemetry::DEFAULT_PREFIX;
 use crate::rules::{self, is_of_the_server};
-use crate::{Placed, Rules};
+use crate::{Located, Rules};
 use regex_lite::Regex;
 use vaultquake_model::FileDifference;
 use vaultquake_rules::details::{Alert, Metrics, Renaming};
@@ -21,10 +21,10 @@ const GAUGES: [&str; 7] = [
 
 pub(super) fn describe(rules: &Rules) -> Vec<Alert> {
     let any_series = Regex::new(r"^vault_core_unsealed\s*(\{[^}]*\})?\s*(==\s*0|<\s*1|!=\s*1)$").unwrap();
-    let describe = |Placed { value: rules::Alert { name, expr, wait, metrics }, place }| Alert {
+    let describe = |Located { value: rules::Alert { name, expr, wait, metrics }, location }| Alert {
         name,
         wait,
-        place,
+        location,
         needs_server_metrics: metrics.iter().any(|metric| is_of_the_server(metric)),
         needs_gauges: metrics.iter().any(|metric| GAUGES.iter().any(|start| metric.starts_with(start))),
         sees_absence: ["unless", "absent", "sum", "count"].iter().any(|word| expr.contains(word)),
@@ -35,7 +35,7 @@ pub(super) fn describe(rules: &Rules) -> Vec<Alert> {
 }
 
 pub(super) fn metrics(rules: &Rules, server: &ServerFiles) -> Option<Metrics> {
-    let (telemetry, place) = server.telemetry().map(|stanza| (stanza.value, stanza.place)).unzip();
+    let (telemetry, location) = server.telemetry().map(|stanza| (stanza.value, stanza.location)).unzip();
     let renaming = if are_renamed_by_job(rules) {
         None
     } else {
@@ -47,7 +47,7 @@ pub(super) fn metrics(rules: &Rules, server: &ServerFiles) -> Option<Metrics> {
     };
     Some(Metrics {
         has_stanza: telemetry.is_some(),
-        place: place.or(server.place())?,
+        location: location.or(server.location())?,
         retention_s: telemetry.and_then(|telemetry| telemetry.retention_s()),
         renaming,
         needs_token: !server.has_open_metrics(),

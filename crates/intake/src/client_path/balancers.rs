@@ -17,8 +17,8 @@ pub(super) fn of_file(file: &crate::Balancer, behaviour: &Behaviour, server: &Se
         listed_nodes: behaviour.count(),
         drops_after: behaviour.drops_after,
         returns_after: behaviour.returns_after,
-        check_place: Some(file.source.place(behaviour.line)),
-        servers_place: Some(file.source.place(behaviour.first_server_line)),
+        check_location: Some(file.source.location(behaviour.line)),
+        servers_location: Some(file.source.location(behaviour.first_server_line)),
     }
 }
 
@@ -38,8 +38,8 @@ pub(super) fn of_route(route: &Fact<Route>, server: &ServerFiles) -> Option<Bala
         listed_nodes: None,
         drops_after: check.map(HealthCheck::drops_after).unwrap_or_default(),
         returns_after: check.map(HealthCheck::returns_after).unwrap_or_default(),
-        check_place: route.place().cloned(),
-        servers_place: route.place().cloned(),
+        check_location: route.location().cloned(),
+        servers_location: route.location().cloned(),
     })
 }
 

@@ -38,7 +38,7 @@ pub(super) fn add_access(client: &mut Client, options: &Options, access: &Access
     client.files.mounts = access.mounts.clone();
     for request in &requests {
         let Some((mount, _)) = request.pki_role() else {
-            client.files.doubts.extend(unwritten(request, access));
+            client.files.uncertainties.extend(unwritten(request, access));
             continue;
         };
         for (path, role) in
@@ -60,7 +60,7 @@ pub(super) fn add_access(client: &mut Client, options: &Options, access: &Access
     {
         client
             .files
-            .doubts
+            .uncertainties
             .push("needs a policy, and its name is like that of none of your roles".to_owned());
     }
 }
@@ -103,7 +103,10 @@ fn add_policies(
         || access.objects.iter().filter(|(path, _)| path.starts_with("auth/") && path.contains("/role/"));
     let Some((_, role)) = roles().find(|(path, _)| file_name(path) == name) else {
         let (other, _) = roles().find(|(path, _)| is_near_miss(&name, file_name(path)))?;
-        client.files.doubts.push(format!("logs in with the role `{name}`, but your files write {other}"));
+        client
+            .files
+            .uncertainties
+            .push(format!("logs in with the role `{name}`, but your files write {other}"));
         return None;
     };
     let mut policies = Vec::new();
@@ -111,12 +114,15 @@ fn add_policies(
     for policy in names.split(',').map(str::trim).filter(|policy| *policy != "default") {
         let are_all_shown = !access.policies.is_empty() && !access.policies.keys().any(|name| has_gap(name));
         if are_all_shown && !access.policies.contains_key(policy) {
-            client.files.doubts.push(format!("has the policy `{policy}`, which your files do not write"));
+            client
+                .files
+                .uncertainties
+                .push(format!("has the policy `{policy}`, which your files do not write"));
         }
         let rules = access.policies.get(policy)?.as_ref()?;
         policies.push(Source {
-            first_line: rules.place.line,
-            ..Source::whole(rules.place.file.clone(), &rules.value)
+            first_line: rules.location.line,
+            ..Source::whole(rules.location.file.clone(), &rules.value)
         });
     }
     // The only role in the files may be that of something else, such as the backup.

@@ -2,7 +2,7 @@
 
 use crate::address::Address;
 use crate::client::Options;
-use crate::{Client, Deployment, FileRole, Place, Placed, Role, Tree};
+use crate::{Client, Deployment, FileRole, Located, Role, SourceLocation, Tree};
 use std::collections::BTreeSet;
 use vaultquake_input::Hcl;
 use vaultquake_model::ClientPath;
@@ -45,14 +45,14 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Address]) {
 }
 
 /// An Agent with templates that exits after its login, although its unit is that of a daemon.
-pub(crate) fn ended_agent(deployment: &Deployment, tree: &Tree) -> Option<[Place; 2]> {
+pub(crate) fn ended_agent(deployment: &Deployment, tree: &Tree) -> Option<[SourceLocation; 2]> {
     deployment.operations.notes.lasting_clients.iter().find_map(|unit| {
         let named: Vec<_> = tree.sources().filter(|source| source.file.ends_with(&unit.value)).collect();
         let [source] = named[..] else { return None };
         let file = Hcl::parse(&source.text).ok().filter(|file| file.is_on("exit_after_auth"))?;
         file.get("template")?;
         let option = file.entries().into_iter().find(|entry| entry.key == "exit_after_auth")?;
-        Some([source.place(option.line), unit.place.clone()])
+        Some([source.location(option.line), unit.location.clone()])
     })
 }
 
@@ -78,18 +78,19 @@ fn role<'r>(client: &Client, options: &Options, roles: &'r [Role]) -> Option<&'r
 }
 
 fn describe(client: &Client, options: &Options) -> ClientOptions {
-    let place = |line| client.source.place(line);
-    let backoff = |option| options.backoff(option).map(|(value, line)| Placed { value, place: place(line) });
+    let location = |line| client.source.location(line);
+    let backoff =
+        |option| options.backoff(option).map(|(value, line)| Located { value, location: location(line) });
     ClientOptions {
         name: client.name(),
         pinned_address: if client.is_pinned_to_node {
-            options.address().map(|(_, line)| place(line))
+            options.address().map(|(_, line)| location(line))
         } else {
             None
         },
         exits_after: client.exits_after.clone(),
         gives_up_after: options.gives_up_after().map(|(after, _)| after),
-        removes_secret_id: options.removes_secret_id().map(place),
+        removes_secret_id: options.removes_secret_id().map(location),
         needs_secret_id_at_start: options.needs_secret_id_at_start(),
         min_backoff: backoff("min_backoff"),
         max_backoff: backoff("max_backoff"),

@@ -3,7 +3,7 @@
 use super::telemetry::Telemetry;
 use crate::address::Address;
 use crate::server::NodeFiles;
-use crate::{Configuration, Facts, Place, Placed, ServerSetup};
+use crate::{Configuration, Facts, Located, ServerSetup, SourceLocation};
 use std::collections::BTreeSet;
 use vaultquake_input::Hcl;
 
@@ -24,17 +24,17 @@ impl ServerFiles {
     }
 
     /// The beginning of the first node's files.
-    pub fn place(&self) -> Option<Place> {
-        Some(self.nodes.first()?.top_levels().next()?.place)
+    pub fn location(&self) -> Option<SourceLocation> {
+        Some(self.nodes.first()?.top_levels().next()?.location)
     }
 
     /// The first node's option or stanza at the top level.
-    pub fn get(&self, key: &str) -> Option<Placed<&Hcl>> {
+    pub fn get(&self, key: &str) -> Option<Located<&Hcl>> {
         self.nodes.first()?.get(key)
     }
 
-    pub fn telemetry(&self) -> Option<Placed<Telemetry<'_>>> {
-        self.get("telemetry").map(|Placed { value, place }| Placed { value: Telemetry(value), place })
+    pub fn telemetry(&self) -> Option<Located<Telemetry<'_>>> {
+        self.get("telemetry").map(|Located { value, location }| Located { value: Telemetry(value), location })
     }
 
     /// Whether the listeners that other machines reach have TLS. `None` if there is none, or if they differ.

@@ -4,7 +4,7 @@ use super::complete;
 use crate::balancer::tests::{HAPROXY, NGINX};
 use crate::{
     CheckProtocol, Code, Configuration, Deployment, Event, Fact, Facts, Finding, FixKind, Harm, HealthCheck,
-    Placed, Role, Route, ServerSetup, Source, balancer, client, rules,
+    Located, Role, Route, ServerSetup, Source, balancer, client, rules,
 };
 use vaultquake_model::{ServerConfig, Span};
 
@@ -42,20 +42,20 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
         unread: Vec::new(),
         aliases: Vec::new(),
         deployed_by: "a test",
-        place: crate::Place { file: "vault.hcl".into(), line: 1 },
+        location: crate::SourceLocation { file: "vault.hcl".into(), line: 1 },
         is_example: false,
         is_on_kubernetes: false,
         not_understood: Vec::new(),
         facts: Facts {
-            nodes: Fact::Read(3, server.place(1)),
-            configuration: Fact::Read(Configuration::Files, server.place(1)),
+            nodes: Fact::Read(3, server.location(1)),
+            configuration: Fact::Read(Configuration::Files, server.location(1)),
             ..Facts::default()
         },
         findings: Vec::new(),
         assumptions: Vec::new(),
         server: ServerSetup {
             hosts: Vec::new(),
-            storage_place: server.place(1),
+            storage_location: server.location(1),
             configurations: vec![vec![server]],
             config: ServerConfig {
                 paths: Default::default(),
@@ -65,7 +65,7 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
                 has_seal_plugin: Default::default(),
                 untested_storage: Default::default(),
             },
-            seal_place: None,
+            seal_location: None,
         },
         balancer: balancer::recognise(balancer).map(Result::unwrap),
         clients: vec![client::recognise(&agent).unwrap().unwrap()],
@@ -149,7 +149,7 @@ fn clients_get_their_own_ids_and_their_roles() {
         let mut it = changed(NGINX, ("", ""));
         let role = |name: &str| Role {
             name: name.to_owned(),
-            place: it.server.storage_place.clone(),
+            location: it.server.storage_location.clone(),
             token_ttl: None,
             token_max_ttl: None,
             secret_id_ttl: Some(Span::from_secs(hours * 3600)),
@@ -184,7 +184,7 @@ fn a_check_that_may_pass_is_no_finding() {
 fn behind(check: Option<HealthCheck>) -> Deployment {
     let mut deployment = changed(NGINX, (" http_503", ""));
     let route = Route::Balanced { name: "an AWS network load balancer".to_owned(), check };
-    deployment.facts.route = Fact::Read(route, deployment.server.storage_place.clone());
+    deployment.facts.route = Fact::Read(route, deployment.server.storage_location.clone());
     deployment
 }
 
@@ -245,7 +245,7 @@ fn no_fix_makes_a_client_exit_sooner_or_miss_its_new_secret_id() {
         let source = Source::whole(file.path().into(), &text);
         let mut deployment = changed(NGINX, ("", ""));
         deployment.clients = vec![client::recognise(&source).unwrap().unwrap()];
-        deployment.operations.restarts_clients = Some(Placed { value: true, place: source.place(1) });
+        deployment.operations.restarts_clients = Some(Located { value: true, location: source.location(1) });
         crate::fixes(&deployment).into_iter().map(|fix| fix.kind).collect::<Vec<_>>()
     };
     assert!(matches!(fixes(("", ""))[..], [FixKind::ClientKeepsRunning(_)]));

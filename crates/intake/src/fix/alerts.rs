@@ -3,7 +3,7 @@
 
 use super::original::{Lines, indentation};
 use super::{Edit, Fix, FixKind};
-use crate::{Place, Rules};
+use crate::{Rules, SourceLocation};
 
 /// `prefix` begins the names of the servers' metrics.
 pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
@@ -45,7 +45,7 @@ pub(super) fn alert_on_outage(rules: &Rules, prefix: &str) -> Option<Fix> {
     Some(Fix {
         kind: FixKind::AlertOnOutage,
         change: format!("new alerts: {}", names.join(", ")),
-        place: Place { file: file.clone(), line: line - 1 },
+        location: SourceLocation { file: file.clone(), line: line - 1 },
         edits: vec![Edit { file, line, removed: 0, inserted }],
     })
 }

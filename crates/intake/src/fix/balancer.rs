@@ -6,7 +6,7 @@ use crate::balancer::{Backend, CheckKind, HttpCheck, Upstream, duration, server_
 use crate::client_path::ServerFiles;
 use crate::{BalancerProgram, Deployment};
 use std::collections::BTreeMap;
-use vaultquake_input::client_path::{Directive, Line, Sections, is_in};
+use vaultquake_input::client_path::{Directive, HaproxyLine, Sections, is_in};
 use vaultquake_model::Span;
 
 /// Checks that need this long to drop a node or to take one are made quicker.
@@ -37,8 +37,8 @@ pub(crate) fn propose(deployment: &Deployment) -> Option<Fix> {
     }
     let edits = editor.edits();
     let change = editor.changes.join(", ");
-    let place = balancer.place.clone();
-    if edits.is_empty() { None } else { Some(Fix { kind: FixKind::BalancerChecks, change, place, edits }) }
+    let location = balancer.location.clone();
+    if edits.is_empty() { None } else { Some(Fix { kind: FixKind::BalancerChecks, change, location, edits }) }
 }
 
 /// `None` if the edits could do harm: a line that they need cannot be edited, or the new check might never
@@ -59,7 +59,7 @@ fn haproxy(editor: &mut Editor, backend: &Backend, files: &ServerFiles) -> Optio
     for server in section.servers() {
         let lacks = |option| backend.line_with(server, option).is_none();
         let set = |editor: &mut Editor, option: &str, value: &str| {
-            let is_own = |line: &&Line| line.number > section.head.number;
+            let is_own = |line: &&HaproxyLine| line.number > section.head.number;
             editor.set_word(backend.line_with(server, option).filter(is_own).unwrap_or(server), option, value)
         };
         if lacks("check") {
@@ -103,7 +103,7 @@ fn haproxy(editor: &mut Editor, backend: &Backend, files: &ServerFiles) -> Optio
 /// The options that have to change. `is_stricter` says that a late response will do more harm than before.
 fn check_timing<'s>(
     backend: &Backend<'s>,
-    server: &'s Line<'s>,
+    server: &'s HaproxyLine<'s>,
     is_stricter: bool,
 ) -> Vec<(&'static str, String)> {
     let old = backend.inter(server);
@@ -190,11 +190,11 @@ fn set_directive(editor: &mut Editor, upstream: &Upstream, name: &'static str, v
     let text = &editor.lines.source.text;
     let pass = upstream.route.pass;
     let new = format!("{name} {value}");
-    let own = upstream.route.blocks.last().and_then(|block| block.all(name).last());
+    let existing = upstream.route.blocks.last().and_then(|block| block.all(name).last());
     let real = editor.lines.real(pass.line - 1);
     let has_its_line = real.trim_start().starts_with("proxy_pass")
         && real.split('#').next().is_some_and(|code| code.trim_end().ends_with(';'));
-    let done = match own {
+    let done = match existing {
         Some(old) => editor.replace(old.line, &text[old.span.clone()], &format!("{new};")),
         None if has_its_line => {
             editor.added.entry(pass.line).or_default().push(format!("{}{new};", indentation(real)));
@@ -236,7 +236,7 @@ impl Editor<'_> {
     }
 
     /// Gives an option of HAProxy its value, or adds it before the comment.
-    fn set_word(&mut self, line: &Line, option: &str, value: &str) -> Option<()> {
+    fn set_word(&mut self, line: &HaproxyLine, option: &str, value: &str) -> Option<()> {
         let current = self.current(line.number);
         let (code, rest) = current.split_at(current.split('#').next()?.trim_end().len());
         if !code.trim_start().starts_with(line.word(0)) || code.contains("{%") || code.contains("%{") {

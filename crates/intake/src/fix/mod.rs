@@ -16,7 +16,7 @@ pub use patch::{Patch, patch, patch_root};
 
 use crate::client::Options;
 use crate::client_path::ServerFiles;
-use crate::{Deployment, Place};
+use crate::{Deployment, SourceLocation};
 use std::path::PathBuf;
 
 /// Replaces whole lines of a file.
@@ -35,7 +35,7 @@ pub struct Fix {
     pub kind: FixKind,
     /// The new setting in a few words, such as `performance_multiplier = 1`.
     pub change: String,
-    pub place: Place,
+    pub location: SourceLocation,
     pub edits: Vec<Edit>,
 }
 
@@ -79,6 +79,6 @@ pub fn fixes(deployment: &Deployment) -> Vec<Fix> {
         fixes.extend(alerts::alert_on_outage(rules, &prefix));
     }
     let commit = deployment.operations.synchronous_commit.as_ref().filter(|commit| !commit.value);
-    fixes.extend(commit.and_then(|commit| options::synchronous_commit(&commit.place)));
+    fixes.extend(commit.and_then(|commit| options::synchronous_commit(&commit.location)));
     fixes
 }

@@ -1,10 +1,10 @@
 //! The fixes that set an option of the servers, of a client or of PostgreSQL.
 
 use super::original::read_original;
-use super::set_option::{Body, Setting, set_options};
+use super::set_option::{Body, OptionToSet, set_options};
 use super::{Edit, Fix, FixKind};
 use crate::server::NodeFiles;
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use vaultquake_input::Hcl;
 
 /// The highest `performance_multiplier` that `check` does not call slow.
@@ -32,7 +32,7 @@ pub(super) fn faster_election(configurations: &[Vec<Source>]) -> Option<Fix> {
         if number(body, key).is_some_and(|current| current > 0.0 && current <= limit) {
             continue;
         }
-        let of_node = fix_with(FixKind::FasterElection, source, &[Setting { body, key, value }])?;
+        let of_node = fix_with(FixKind::FasterElection, source, &[OptionToSet { body, key, value }])?;
         match &mut fix {
             // Nodes may share the file.
             Some(fix) if of_node.edits.iter().all(|edit| fix.edits.contains(edit)) => {}
@@ -49,7 +49,7 @@ pub(super) fn client_keeps_running(id: &str, source: &Source) -> Option<Fix> {
         blocks(&hcl, "template_config").into_iter().map(|body| (body, "exit_on_retry_failure"));
     let of_login = login_methods(&hcl).into_iter().map(|body| (body, "exit_on_err"));
     let exits = of_templates.chain(of_login).filter(|(body, key)| body.hcl.is_on(key));
-    let settings: Vec<_> = exits.map(|(body, key)| Setting { body, key, value: "false" }).collect();
+    let settings: Vec<_> = exits.map(|(body, key)| OptionToSet { body, key, value: "false" }).collect();
     fix_with(FixKind::ClientKeepsRunning(id.to_owned()), source, &settings)
 }
 
@@ -62,7 +62,7 @@ pub(super) fn client_retries_sooner(id: &str, source: &Source) -> Option<Fix> {
             ("max_backoff", "\"30s\"", MAX_BACKOFF_SECONDS_MAX),
         ] {
             if number(body, key).is_some_and(|current| current > limit) {
-                settings.push(Setting { body, key, value });
+                settings.push(OptionToSet { body, key, value });
             }
         }
     }
@@ -70,10 +70,10 @@ pub(super) fn client_retries_sooner(id: &str, source: &Source) -> Option<Fix> {
 }
 
 /// The line may be one of `postgresql.conf`, of SQL, of YAML or of a command.
-pub(super) fn synchronous_commit(place: &Place) -> Option<Fix> {
+pub(super) fn synchronous_commit(location: &SourceLocation) -> Option<Fix> {
     const KEY: &str = "synchronous_commit";
-    let text = read_original(&place.file).ok()?;
-    let line = text.trim_start_matches('\u{feff}').lines().nth(place.line.checked_sub(1)?)?;
+    let text = read_original(&location.file).ok()?;
+    let line = text.trim_start_matches('\u{feff}').lines().nth(location.line.checked_sub(1)?)?;
     let lower = line.to_ascii_lowercase();
     let separators = [' ', '\t', '=', ':', '"', '\''];
     let rest = lower.split_once(KEY)?.1.trim_start_matches(separators);
@@ -92,16 +92,16 @@ pub(super) fn synchronous_commit(place: &Place) -> Option<Fix> {
     Some(Fix {
         kind: FixKind::SynchronousCommit,
         change: format!("{KEY} = {new}"),
-        place: place.clone(),
-        edits: vec![Edit { file: place.file.clone(), line: place.line, removed: 1, inserted }],
+        location: location.clone(),
+        edits: vec![Edit { file: location.file.clone(), line: location.line, removed: 1, inserted }],
     })
 }
 
 /// `None` without settings.
-fn fix_with(kind: FixKind, source: &Source, settings: &[Setting]) -> Option<Fix> {
-    let place = settings.first()?.place(source);
-    let change = settings.iter().map(Setting::describe).collect::<Vec<_>>().join(", ");
-    Some(Fix { kind, change, place, edits: set_options(source, settings)? })
+fn fix_with(kind: FixKind, source: &Source, settings: &[OptionToSet]) -> Option<Fix> {
+    let location = settings.first()?.location(source);
+    let change = settings.iter().map(OptionToSet::describe).collect::<Vec<_>>().join(", ");
+    Some(Fix { kind, change, location, edits: set_options(source, settings)? })
 }
 
 fn blocks<'h>(parent: &'h Hcl, name: &str) -> Vec<Body<'h>> {

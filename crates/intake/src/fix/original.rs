@@ -41,7 +41,7 @@ impl<'s> Lines<'s> {
 
     /// The number of the line in the file, counted from 1.
     pub fn number(&self, index: usize) -> usize {
-        self.source.place(index + 1).line
+        self.source.location(index + 1).line
     }
 
     /// Whether the file has the line as the source has it, but for indentation.

@@ -3,7 +3,7 @@
 use super::Edit;
 use super::original::{Lines, indentation};
 use super::secret_lines::may_hold_secret;
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use std::collections::BTreeMap;
 use std::ops::Range;
 use vaultquake_input::{Attribute, Form, Hcl};
@@ -29,26 +29,26 @@ impl<'h> Body<'h> {
 }
 
 /// An option of a block with its new value, as HCL and JSON both write it.
-pub(super) struct Setting<'h> {
+pub(super) struct OptionToSet<'h> {
     pub body: Body<'h>,
     pub key: &'static str,
     pub value: &'static str,
 }
 
-impl Setting<'_> {
+impl OptionToSet<'_> {
     pub fn describe(&self) -> String {
         format!("{} = {}", self.key, self.value)
     }
 
     /// The option, or its block if it is not set.
-    pub fn place(&self, source: &Source) -> Place {
-        source.place(self.body.option(self.key).unwrap_or(self.body.owner).line)
+    pub fn location(&self, source: &Source) -> SourceLocation {
+        source.location(self.body.option(self.key).unwrap_or(self.body.owner).line)
     }
 }
 
 /// The settings must refer to the parsed text of the source. `None` if one of them cannot be made, because
 /// the source cannot be edited or a template decides the line.
-pub(super) fn set_options(source: &Source, settings: &[Setting]) -> Option<Vec<Edit>> {
+pub(super) fn set_options(source: &Source, settings: &[OptionToSet]) -> Option<Vec<Edit>> {
     let text = source.text.as_str();
     let starts = std::iter::once(0).chain(text.match_indices('\n').map(|(at, _)| at + 1)).collect();
     let editor = Editor { lines: Lines::of(source)?, text, starts };
@@ -122,7 +122,7 @@ impl Editor<'_> {
     }
 
     /// For a block that goes on in the line of its opening brace.
-    fn beside_others(&self, setting: &Setting, opening: usize) -> Splice {
+    fn beside_others(&self, setting: &OptionToSet, opening: usize) -> Splice {
         let after = &self.text[opening + 1..];
         let comma = if setting.body.hcl.entries().is_empty() { "" } else { "," };
         let option = match setting.body.owner.form {
@@ -134,7 +134,7 @@ impl Editor<'_> {
     }
 
     /// Below the first options of the block, and if it can be, above a line that a patch may show.
-    fn new_line(&self, setting: &Setting, opening: usize) -> Option<Edit> {
+    fn new_line(&self, setting: &OptionToSet, opening: usize) -> Option<Edit> {
         let lines = &self.lines;
         let entries = setting.body.hcl.entries();
         let is_json = setting.body.owner.form == Form::Json;

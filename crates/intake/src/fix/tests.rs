@@ -4,7 +4,7 @@ use super::alerts::alert_on_outage;
 use super::apply::apply;
 use super::options::{client_keeps_running, client_retries_sooner, faster_election, synchronous_commit};
 use super::{Fix, patch};
-use crate::{Place, Placed, Rules, Source};
+use crate::{Located, Rules, Source, SourceLocation};
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 use std::collections::BTreeMap;
@@ -128,7 +128,7 @@ fn both_fixes_of_a_client_can_change_one_line() {
 
 #[test]
 fn synchronous_commit_is_turned_on_in_place() {
-    let propose = |source: Source| synchronous_commit(&source.place(1));
+    let propose = |source: Source| synchronous_commit(&source.location(1));
     for line in ["synchronous_commit = off\t# fast", "ALTER SYSTEM SET synchronous_commit TO 'off';"] {
         assert_eq!(fixed(line, propose), Some(line.replace("off", "on")));
     }
@@ -138,12 +138,12 @@ fn synchronous_commit_is_turned_on_in_place() {
 }
 
 fn alerts(source: Source) -> Option<Fix> {
-    let place = Place { file: source.file.clone(), line: 1 };
+    let location = SourceLocation { file: source.file.clone(), line: 1 };
     alert_on_outage(
         &Rules {
             sources: vec![source],
             labels: BTreeMap::from([("job".to_owned(), "kms".to_owned())]),
-            alerts: vec![Placed { value: ("VaultNodeDown".to_owned(), Span::default()), place }],
+            alerts: vec![Located { value: ("VaultNodeDown".to_owned(), Span::default()), location }],
             ..Rules::default()
         },
         "vault",
@@ -152,11 +152,11 @@ fn alerts(source: Source) -> Option<Fix> {
 
 #[test]
 fn new_alerts_follow_the_rules_for_the_servers() {
-    let own = "groups:\n- name: a\n  rules:\n  - alert: VaultNodeDown\n    expr: up{job=\"kms\"} == 0\n    \
+    let rules = "groups:\n- name: a\n  rules:\n  - alert: VaultNodeDown\n    expr: up{job=\"kms\"} == 0\n    \
                for: 1h\n    labels: { severity: critical }\n";
     let other = "\n# Hosts\n- name: b\n  rules:\n  - alert: Load\n    expr: node_load1{job=\"node\"} > 9\n";
-    let after = fixed(format!("{own}{other}"), alerts).unwrap();
-    let added = after.strip_prefix(own).unwrap().strip_suffix(other).unwrap();
+    let after = fixed(format!("{rules}{other}"), alerts).unwrap();
+    let added = after.strip_prefix(rules).unwrap().strip_suffix(other).unwrap();
     let first = "  - alert: VaultNodeDown2\n    expr: up{job=\"kms\"} == 0\n    for: 1m\n    labels:\n      \
                  severity: critical\n";
     assert!(

@@ -2,17 +2,17 @@
 
 use crate::deployed::Deployed;
 use crate::running::options::{Section, quantity};
-use crate::running::{AuditRecord, CONFIGURATION, NodeReport, Record, Routing, api_place};
+use crate::running::{AuditRecord, CONFIGURATION, NodeReport, Record, Routing, api_location};
 use crate::server::{NodeFiles, Stanza};
 use crate::{AuditDevice, Basis, Configuration, Deployment, Fact, FactName, Facts};
-use crate::{Place, Placed, Route, Source};
+use crate::{Located, Route, Source, SourceLocation};
 use std::path::Path;
 use vaultquake_input::Hcl;
 use vaultquake_model::{Product, Version};
 use vaultquake_rules::details::Disagreement;
 
 fn read<T>(value: Option<T>, path: &str) -> Fact<T> {
-    value.map_or(Fact::Unknown, |value| Fact::Read(value, api_place(path)))
+    value.map_or(Fact::Unknown, |value| Fact::Read(value, api_location(path)))
 }
 
 /// The facts that override the files.
@@ -40,7 +40,7 @@ pub fn facts(record: &Record) -> Facts {
 }
 
 /// Files in different folders fail together if they are on one disk.
-fn audit_devices(record: &Record) -> Fact<Vec<Placed<AuditDevice>>> {
+fn audit_devices(record: &Record) -> Fact<Vec<Located<AuditDevice>>> {
     let Some(all) = &record.audit else { return Fact::Unknown };
     let devices: Vec<_> = all.iter().filter_map(device).collect();
     let disks = all.iter().map(|device| record.nodes.first()?.disk_of(device.file.as_ref()?));
@@ -50,7 +50,7 @@ fn audit_devices(record: &Record) -> Fact<Vec<Placed<AuditDevice>>> {
         Some(disks) if disks.iter().any(|disk| *disk != disks[0]) => fact(devices),
         Some(disks) => {
             let value = AuditDevice::File(disks[0].path.clone());
-            fact(vec![Placed { value, ..devices[0].clone() }; devices.len()])
+            fact(vec![Located { value, ..devices[0].clone() }; devices.len()])
         }
         None => fact(devices).doubted("nothing shows that the files are on different disks"),
     }
@@ -75,12 +75,13 @@ pub fn complete(record: &Record, deployed: &mut Deployed) {
             Fact::guessed(Route::Leader, format!("every connection to {} led to the leader", record.address));
         deployed.facts.route = std::mem::take(&mut deployed.facts.route).or(guess);
     }
-    let place = api_place("sys/storage/raft/autopilot/configuration");
+    let location = api_location("sys/storage/raft/autopilot/configuration");
     deployed.operations.notes.reported_autopilot =
-        record.autopilot.clone().map(|value| Placed { value, place });
+        record.autopilot.clone().map(|value| Located { value, location });
     let leasing = record.roles.iter().filter(|role| role.has_leases);
     if let Some((ttl, path)) = leasing.filter_map(|role| Some((role.token_ttl?, &role.path))).max() {
-        deployed.operations.details.token_ttls.longest = Some(Placed { value: ttl, place: api_place(path) });
+        deployed.operations.details.token_ttls.longest =
+            Some(Located { value: ttl, location: api_location(path) });
         deployed.operations.details.token_ttls.is_tuned = true;
     }
 }
@@ -101,7 +102,7 @@ pub fn overrule(mut stated: Facts, told: Facts) -> Facts {
     stated.or(told)
 }
 
-fn device(device: &AuditRecord) -> Option<Placed<AuditDevice>> {
+fn device(device: &AuditRecord) -> Option<Located<AuditDevice>> {
     let value = match (device.kind.as_str(), device.file.as_deref().and_then(Path::to_str)) {
         ("file", Some("discard" | "/dev/null")) => return None,
         ("file", Some("stdout" | "/dev/stdout" | "/dev/stderr")) => AuditDevice::Stdout,
@@ -111,24 +112,24 @@ fn device(device: &AuditRecord) -> Option<Placed<AuditDevice>> {
         ("syslog", _) => AuditDevice::Syslog,
         _ => AuditDevice::Socket,
     };
-    Some(Placed { value, place: api_place("sys/audit") })
+    Some(Located { value, location: api_location("sys/audit") })
 }
 
 /// `of_files` was made without the record.
 pub fn disagreements(record: &Record, of_files: &Deployment) -> Vec<Disagreement> {
     let mut found = Vec::new();
     for (running, written) in facts(record).sheet().into_iter().zip(of_files.facts.sheet()) {
-        let (Some(value), Some(other), Some(place)) = (running.value, written.value, written.place) else {
+        let (Some(value), Some(other), Some(index)) = (running.value, written.value, written.location) else {
             continue;
         };
         let is_of_series = running.fact == FactName::Version && value.starts_with(&format!("{other}."));
         if running.basis == Basis::Read && value != other && !is_of_series {
-            let places = [place].into_iter().chain(running.place);
+            let locations = [index].into_iter().chain(running.location);
             found.push(Disagreement {
                 name: running.fact.describe().label,
                 running: value,
                 written: other,
-                places: places.collect(),
+                locations: locations.collect(),
             });
         }
     }
@@ -150,16 +151,21 @@ fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Disagreement> {
         let written = written_values(section, name, &files);
         let running = options.get(name).and_then(quantity);
         let of_file = |value: &Option<Hcl>| quantity(value.as_ref()?.scalars().first()?);
-        let may_be_same = |(value, _): &(Option<Hcl>, Place)| {
+        let may_be_same = |(value, _): &(Option<Hcl>, SourceLocation)| {
             of_file(value) == running || value.as_ref().is_some_and(Hcl::is_template)
         };
         if written.iter().any(may_be_same) {
             return None;
         }
-        let (value, place) = written.first()?;
+        let (value, index) = written.first()?;
         let [running, written] = [running, of_file(value)]
             .map(|number| number.map_or("the default".to_owned(), |number| number.to_string()));
-        Some(Disagreement { name, running, written, places: vec![place.clone(), api_place(CONFIGURATION)] })
+        Some(Disagreement {
+            name,
+            running,
+            written,
+            locations: vec![index.clone(), api_location(CONFIGURATION)],
+        })
     };
     sections
         .flat_map(|section| section.names().map(move |name| (section, name)))
@@ -168,15 +174,15 @@ fn other_options(node: &NodeReport, sources: &[Source]) -> Vec<Disagreement> {
 }
 
 /// The value of an option in each stanza that could have it.
-fn written_values(section: Section, name: &str, files: &NodeFiles) -> Vec<(Option<Hcl>, Place)> {
+fn written_values(section: Section, name: &str, files: &NodeFiles) -> Vec<(Option<Hcl>, SourceLocation)> {
     let stanzas = match section {
         Section::Top => files.top_levels().collect(),
         Section::Raft => files.stanzas("storage"),
         Section::Listener => files.stanzas("listener"),
     };
     let value = |stanza: Stanza| match stanza.options(name).pop() {
-        Some(option) => (Some(option.value.clone()), option.place),
-        None => (None, stanza.place),
+        Some(option) => (Some(option.value.clone()), option.location),
+        None => (None, stanza.location),
     };
     let mut found: Vec<_> = stanzas.into_iter().map(value).collect();
     // The top levels of all files are merged.

@@ -75,7 +75,7 @@ fn the_cluster_overrides_the_files_and_each_disagreement_is_named() {
         let deployment = surveyed(SOUND, &[("vault.hcl", file)]);
         assert_eq!(deployment.facts.seal.known().unwrap(), "awskms");
         let differing = deployment.findings.iter().filter(|finding| finding.code == Code::ClusterDiffers);
-        differing.map(|finding| finding.places()[0].line).collect::<Vec<_>>()
+        differing.map(|finding| finding.locations()[0].line).collect::<Vec<_>>()
     };
     assert_eq!(surveyed(SOUND, &[("vaultquake.yaml", "nodes: 5")]).facts.node_count(), 3);
     let one_share = format!("{SOUND}shares: {{ total: 1, threshold: 1 }}");

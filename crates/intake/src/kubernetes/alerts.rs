@@ -8,10 +8,10 @@ use crate::{Source, Tree};
 pub fn add(objects: &[&Node], deployed: &mut Deployed) {
     let rules = objects.iter().filter(|object| matches!(kind(object), "PrometheusRule" | "VMRule"));
     for groups in rules.filter_map(|object| object.at("spec.groups")) {
-        let text = groups.words();
+        let text = groups.plain_text();
         let mut words = text.split(|character: char| !character.is_ascii_alphanumeric());
         if words.any(|word| matches!(word, "vault" | "openbao" | "bao")) {
-            deployed.installed.push(Source::implied(&groups.place, as_text(groups)));
+            deployed.installed.push(Source::implied(&groups.location, as_text(groups)));
         }
     }
 }

@@ -4,7 +4,7 @@ use super::objects::{POD, UNKNOWN, build, kind, name};
 use super::workload;
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
-use crate::{AuditDevice, Code, Fact, Finding, Placed};
+use crate::{AuditDevice, Code, Fact, Finding, Located};
 use serde_json::{Value, json};
 use std::path::Path;
 use vaultquake_kubecheck::check::Risk;
@@ -19,7 +19,7 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
     let object = |kind: &str, key: &str, mut outline: Value| {
         outline["kind"] = kind.into();
         outline["metadata"] = json!({ "name": name(resource), "namespace": "=metadata.namespace" });
-        build(&outline, resource, &resource.place_of(key))
+        build(&outline, resource, &resource.location_of(key))
     };
     let mut selector = labels(resource);
     if resource.is_on("spec.serviceRegistrationEnabled") {
@@ -42,7 +42,7 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
     let objects: Vec<_> = made.iter().chain(beside.iter().copied()).collect();
     let mut deployed = workload::read(&set, &objects, &in_resource)?;
     deployed.by = "a Bank-Vaults resource";
-    deployed.place = resource.place.clone();
+    deployed.location = resource.location.clone();
     // The pods are only an outline of those that the operator makes.
     for host in &mut deployed.hosts {
         host.shared_names.push("peers".to_owned());
@@ -59,14 +59,14 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
 }
 
 /// A Secret is also the operator's default.
-fn shares_in_secret(resource: &Node) -> Option<Placed<Initialisation>> {
+fn shares_in_secret(resource: &Node) -> Option<Located<Initialisation>> {
     let mut stores = resource.entries_at("spec.unsealConfig").iter();
     if !stores.all(|(key, _)| matches!(&**key, "kubernetes" | "options")) {
         return None;
     }
-    Some(Placed {
+    Some(Located {
         value: Initialisation { has_spare_share: None, kept: Some(Kept::InKubernetesSecret) },
-        place: resource.place_of("spec.unsealConfig.kubernetes"),
+        location: resource.location_of("spec.unsealConfig.kubernetes"),
     })
 }
 
@@ -86,7 +86,7 @@ fn configuration(resource: &Node) -> String {
     };
     let mut add = |key: &str, value: Value| {
         if config.at(key).is_none() {
-            config.set(key, Node::from_json(&value, &resource.place));
+            config.set(key, Node::from_json(&value, &resource.location));
         }
     };
     if resource.is_on("spec.serviceRegistrationEnabled") {
@@ -154,7 +154,7 @@ fn stateful_set(resource: &Node) -> Value {
 fn override_pod(set: &mut Node, resource: &Node) {
     fn merge(target: &mut Node, given: Option<&Node>) {
         for (key, node) in given.into_iter().flat_map(Node::entries).filter(|(key, _)| key != "containers") {
-            let field = target.entry(key, &node.place);
+            let field = target.entry(key, &node.location);
             if node.items().is_empty() {
                 field.merge(node.clone());
             } else {
@@ -162,9 +162,9 @@ fn override_pod(set: &mut Node, resource: &Node) {
             }
         }
     }
-    let pod = POD.split('.').fold(set, |node, key| node.entry(key, &resource.place));
+    let pod = POD.split('.').fold(set, |node, key| node.entry(key, &resource.location));
     merge(pod, resource.at("spec.vaultPodSpec"));
-    if let Some(server) = pod.entry("containers", &resource.place).make_list().first_mut() {
+    if let Some(server) = pod.entry("containers", &resource.location).make_list().first_mut() {
         merge(
             server,
             resource
@@ -207,7 +207,7 @@ fn in_resource(Risk { mut finding, .. }: Risk) -> Option<Finding> {
 }
 
 /// The devices that the operator enables.
-fn audit(resource: &Node) -> Fact<Vec<Placed<AuditDevice>>> {
+fn audit(resource: &Node) -> Fact<Vec<Located<AuditDevice>>> {
     let device = |entry: &Node| {
         let value = match (entry.text("type")?, entry.text("options.file_path")) {
             ("file", Some("stdout" | "/dev/stdout")) => AuditDevice::Stdout,
@@ -218,9 +218,11 @@ fn audit(resource: &Node) -> Fact<Vec<Placed<AuditDevice>>> {
             ("syslog", _) => AuditDevice::Syslog,
             _ => return None,
         };
-        Some(Placed { value, place: entry.place.clone() })
+        Some(Located { value, location: entry.location.clone() })
     };
     let key = "spec.externalConfig.audit";
     let devices: Option<Vec<_>> = resource.list(key).iter().map(device).collect();
-    devices.filter(|all| !all.is_empty()).map_or(Fact::Unknown, |all| Fact::Read(all, resource.place_of(key)))
+    devices
+        .filter(|all| !all.is_empty())
+        .map_or(Fact::Unknown, |all| Fact::Read(all, resource.location_of(key)))
 }

@@ -27,12 +27,12 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
                 && source.text.contains([' ', '"', '{', '*'])
         };
         let source = node.and_then(Node::as_source).filter(is_same).cloned();
-        source.unwrap_or_else(|| Source::implied(&node.unwrap_or(container).place, file.text.clone()))
+        source.unwrap_or_else(|| Source::implied(&node.unwrap_or(container).location, file.text.clone()))
     };
     let mut sources: Vec<_> = process.files.iter().map(written).collect();
     let is_followed = process.is_dev || !sources.is_empty() && process.unseen.is_empty();
     if sources.is_empty() && process.is_dev {
-        sources.push(Source::implied(&container.place_of("args"), DEV_MODE.into()));
+        sources.push(Source::implied(&container.location_of("args"), DEV_MODE.into()));
     } else if sources.is_empty() {
         sources = mounted_configurations(workload, objects);
     }
@@ -64,8 +64,8 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
     if let Some(kind) =
         seal.filter(|kind| !has_stanza && *kind != "shamir" && all_types("seal").contains(kind))
     {
-        let place = &variable(container, "SEAL_TYPE").unwrap_or(container).place;
-        texts.push(ServerText::plain(Source::implied(place, format!("seal \"{kind}\" {{}}\n"))));
+        let location = &variable(container, "SEAL_TYPE").unwrap_or(container).location;
+        texts.push(ServerText::plain(Source::implied(location, format!("seal \"{kind}\" {{}}\n"))));
     }
     deployed.configurations = vec![texts];
 }

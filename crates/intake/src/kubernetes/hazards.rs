@@ -8,7 +8,7 @@ use crate::yaml_tree::Node;
 use crate::{Code, Harm};
 use vaultquake_kubecheck::check::Server;
 use vaultquake_kubecheck::resources;
-use vaultquake_rules::details::{Property, Sighting};
+use vaultquake_rules::details::{Observation, Property};
 
 /// An object that fills a Secret from a server: its kind, and the fields that name the Secret and its source.
 const WRITERS: [(&str, &str, &str); 5] = [
@@ -23,13 +23,13 @@ const ADDRESSES: [&str; 3] = ["spec.vault.server", "spec.provider.vault.server",
 
 pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node], deployed: &mut Deployed) {
     let Some(pod) = workload.at(POD) else { return };
-    let sightings = &mut deployed.operations.details.sightings;
+    let sightings = &mut deployed.operations.details.observations;
     sightings.extend(machines(pod));
     sightings.extend(storage_class(workload, objects).into_iter().flat_map(disks));
     if let Some(image) = container.text("image").filter(|image| !is_unevaluated(image))
         && (image.ends_with(":latest") || !image.contains(':'))
     {
-        sightings.push(Sighting::new(Property::UnpinnedVersion, &container.place_of("image")));
+        sightings.push(Observation::new(Property::UnpinnedVersion, &container.location_of("image")));
     }
     let near = objects.iter().filter(|object| may_be_in(object, namespace(workload)));
     let renews = |object: &&Node| {
@@ -48,7 +48,7 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
     sightings.extend(near.filter_map(|writer| needs_itself(writer, pod, server, objects)));
 }
 
-fn machines(pod: &Node) -> Vec<Sighting> {
+fn machines(pod: &Node) -> Vec<Observation> {
     let selected = pod.entries_at("nodeSelector").iter();
     let terms =
         pod.list("affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
@@ -59,7 +59,9 @@ fn machines(pod: &Node) -> Vec<Sighting> {
     });
     let labels = selected.map(|(key, value)| (key.as_str(), value)).chain(required);
     labels
-        .filter_map(|(key, value)| platform::sighting(&MACHINES, key, value.as_text()?, &value.place))
+        .filter_map(|(key, value)| {
+            platform::observation_of(&MACHINES, key, value.as_text()?, &value.location)
+        })
         .collect()
 }
 
@@ -71,15 +73,15 @@ fn storage_class<'o>(workload: &Node, objects: &[&'o Node]) -> Option<&'o Node> 
     objects.iter().copied().find(|object| kind(object) == "StorageClass" && name(object) == class)
 }
 
-fn disks(class: &Node) -> impl Iterator<Item = Sighting> {
+fn disks(class: &Node) -> impl Iterator<Item = Observation> {
     let settings = class.get("parameters").into_iter().chain([class]).flat_map(Node::entries);
     let deletes = if class.text("reclaimPolicy") != Some("Retain") {
-        Some(Sighting::new(Property::ClassDeletesVolumes, &class.place_of("reclaimPolicy")))
+        Some(Observation::new(Property::ClassDeletesVolumes, &class.location_of("reclaimPolicy")))
     } else {
         None
     };
     settings
-        .filter_map(|(key, value)| platform::sighting(&DISKS, key, value.as_text()?, &value.place))
+        .filter_map(|(key, value)| platform::observation_of(&DISKS, key, value.as_text()?, &value.location))
         .chain(deletes)
 }
 
@@ -88,7 +90,7 @@ fn uses_secret(node: &Node, secret: &str) -> bool {
         || node.children().any(|child| uses_secret(child, secret))
 }
 
-fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -> Option<Sighting> {
+fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -> Option<Observation> {
     let (_, target, source) = WRITERS.iter().find(|(known, ..)| *known == kind(writer))?;
     let secret =
         Some(writer.text(target).unwrap_or(name(writer))).filter(|secret| uses_secret(pod, secret))?;
@@ -111,10 +113,13 @@ fn needs_itself(writer: &Node, pod: &Node, server: &Server, objects: &[&Node]) -
     if urls.is_empty() || !urls.iter().all(is_own) {
         return None;
     }
-    Some(Sighting { name: secret.to_owned(), ..Sighting::new(Property::SecretFromOwnCluster, &writer.place) })
+    Some(Observation {
+        name: secret.to_owned(),
+        ..Observation::new(Property::SecretFromOwnCluster, &writer.location)
+    })
 }
 
-fn unrenewed_lease(client: &Node) -> Option<Sighting> {
+fn unrenewed_lease(client: &Node) -> Option<Observation> {
     if kind(client) == "Job" {
         return None;
     }
@@ -131,11 +136,11 @@ fn unrenewed_lease(client: &Node) -> Option<Sighting> {
     let is_dynamic = |path: &str| {
         path.contains("/creds/") && !["/data/", "secret/", "kv/"].iter().any(|part| path.contains(part))
     };
-    if !annotations.words().split_whitespace().any(is_dynamic) {
+    if !annotations.plain_text().split_whitespace().any(is_dynamic) {
         return None;
     }
-    Some(Sighting {
+    Some(Observation {
         name: name(client).to_owned(),
-        ..Sighting::new(Property::UnrenewedCredentials, &once.place)
+        ..Observation::new(Property::UnrenewedCredentials, &once.location)
     })
 }

@@ -32,7 +32,7 @@ pub fn add(
                     earlier.or(unsealer.clone().doubted("its addresses do not lead to every sealed pod"));
             }
             for object in job.maps.into_iter().chain([&job.object]) {
-                deployed.take_if_new(&object.place.file, taken_for);
+                deployed.take_if_new(&object.location.file, taken_for);
             }
         }
     }
@@ -58,7 +58,7 @@ impl<'o> Job<'o> {
         for list in ["containers", "initContainers"] {
             for (index, container) in written.list(&format!("{pod}.{list}")).iter().enumerate() {
                 let mut set = |field: &str, items| {
-                    let node = Node { place: container.place_of(field), value: Value::List(items) };
+                    let node = Node { location: container.location_of(field), value: Value::List(items) };
                     job.object.set(&format!("{pod}.{list}[{index}].{field}"), node);
                 };
                 let sources: Vec<_> = container
@@ -67,18 +67,18 @@ impl<'o> Job<'o> {
                     .filter_map(|from| map(from.text("configMapRef.name")))
                     .collect();
                 let variables = sources.iter().flat_map(|data| data.entries()).map(|(name, value)| {
-                    Node::from_json(&json!({ "name": name, "value": value.as_text() }), &value.place)
+                    Node::from_json(&json!({ "name": name, "value": value.as_text() }), &value.location)
                 });
                 set("env", variables.chain(container.list("env").iter().cloned()).collect());
-                if let Some(words) = with_script(&command(container), &mounted) {
-                    set("command", words);
+                if let Some(command) = with_script(&command(container), &mounted) {
+                    set("command", command);
                     set("args", Vec::new());
                 }
                 let hook = "lifecycle.postStart.exec.command";
-                if let Some(words) =
-                    container.at(hook).and_then(|words| with_script(&words.words(), &mounted))
+                if let Some(command) =
+                    container.at(hook).and_then(|command| with_script(&command.plain_text(), &mounted))
                 {
-                    set(hook, words);
+                    set(hook, command);
                 }
                 job.maps.extend(sources);
             }
@@ -88,7 +88,7 @@ impl<'o> Job<'o> {
 
     fn text(&self) -> String {
         let parts = self.object.at(pod_path(&self.object)).into_iter().chain(self.maps.iter().copied());
-        parts.map(|part| part.words() + "\n").collect()
+        parts.map(|part| part.plain_text() + "\n").collect()
     }
 
     /// Whether it knows only some of the pods, and services that drop a sealed pod.
@@ -132,7 +132,7 @@ impl<'o> Job<'o> {
         let published: String = entrances
             .iter()
             .filter_map(|entrance| entrance.get("spec"))
-            .map(|spec| spec.words() + " ")
+            .map(|spec| spec.plain_text() + " ")
             .collect();
         let is_published =
             |host: &str| host.contains('.') && published.split([' ', '`']).any(|word| word == host);
@@ -151,7 +151,11 @@ fn with_script(command: &str, mounted: &[&Node]) -> Option<Vec<Node>> {
         names.filter(|name| !name.starts_with('-') && !matches!(*name, "sh" | "bash" | "ash" | "exec" | "&"));
     let name = programs.next().filter(|_| programs.next().is_none())?;
     let script = mounted.iter().find_map(|data| data.get(name))?;
-    Some(vec![Node::from_text("sh", &script.place), Node::from_text("-c", &script.place), script.clone()])
+    Some(vec![
+        Node::from_text("sh", &script.location),
+        Node::from_text("-c", &script.location),
+        script.clone(),
+    ])
 }
 
 fn ends_word(character: char) -> bool {

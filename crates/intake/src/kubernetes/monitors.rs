@@ -63,10 +63,14 @@ pub fn add(server: &Server, workload: &Node, objects: &[&Node], deployed: &mut D
             .is_some_and(|(label, value)| value == "true" && !server.pod_labels().contains_key(label));
         is_annotated |=
             !only_leader && service.metadata.annotations.iter().any(|all| all.contains_key(SCRAPE));
-        let own = of_services
+        let selecting = of_services
             .clone()
             .filter(|monitor| service.metadata.labels.iter().any(|all| finds(monitor, all)));
-        selections.extend(own.map(|monitor| Selection { monitor, service: Some(service), only_leader }));
+        selections.extend(selecting.map(|monitor| Selection {
+            monitor,
+            service: Some(service),
+            only_leader,
+        }));
     }
     let mut of_leader = server.pod_labels().clone();
     of_leader.extend(["vault-active", "openbao-active"].map(|label| (label.to_owned(), "true".to_owned())));
@@ -81,15 +85,17 @@ pub fn add(server: &Server, workload: &Node, objects: &[&Node], deployed: &mut D
         if is_annotated {
             return;
         }
-        let place = selections.first().map(|selection| selection.monitor.place.clone());
-        deployed.operations.details.saw(Property::OnlyLeaderSelected, place);
+        let location = selections.first().map(|selection| selection.monitor.location.clone());
+        deployed.operations.details.saw(Property::OnlyLeaderSelected, location);
     }
     let mut jobs: Vec<_> = selections.iter().flat_map(|selection| selection.jobs(workload)).collect();
     if jobs.is_empty() {
         let astray = of_services.chain(of_pods).filter(|monitor| monitor.mentions("sys/metrics"));
-        jobs.extend(astray.map(|monitor| Node::from_json(&json!({ "node_sd_configs": [] }), &monitor.place)));
+        jobs.extend(
+            astray.map(|monitor| Node::from_json(&json!({ "node_sd_configs": [] }), &monitor.location)),
+        );
     }
-    let as_file = |job: &Node| Source::implied(&job.place, format!("scrape_configs: [{}]\n", typed(job)));
+    let as_file = |job: &Node| Source::implied(&job.location, format!("scrape_configs: [{}]\n", typed(job)));
     deployed.installed.extend(jobs.iter().map(as_file));
 }
 
@@ -111,7 +117,7 @@ impl Selection<'_> {
                     "port": port, "only_leader": self.only_leader, "labels": { "job": self.label(workload) },
                 }],
             });
-            let mut job = Node::from_json(&outline, &endpoint.place);
+            let mut job = Node::from_json(&outline, &endpoint.location);
             let given = |key: &str| endpoint.at(key).filter(|node| !is_empty(node));
             for (node, option) in OPTIONS.iter().filter_map(|(key, option)| Some((given(key)?, option))) {
                 job.set(option, node.clone());
@@ -119,7 +125,7 @@ impl Selection<'_> {
             for (_, option, file) in
                 FILES.iter().filter(|(keys, ..)| keys.split(' ').any(|key| given(key).is_some()))
             {
-                job.set(option, Node::from_text(*file, &endpoint.place));
+                job.set(option, Node::from_text(*file, &endpoint.location));
             }
             Some(job)
         };
@@ -132,8 +138,9 @@ impl Selection<'_> {
         if let Some(Service { metadata, .. }) = self.service {
             return metadata.labels.as_ref().and_then(|all| all.get(key)).or(metadata.name.as_ref()).cloned();
         }
-        let own = workload.at("spec.template.metadata.labels").and_then(|all| all.get(key)).map(Node::words);
-        own.or(Some(format!("{}/{}", namespace(self.monitor).unwrap_or("default"), name(self.monitor))))
+        let label =
+            workload.at("spec.template.metadata.labels").and_then(|all| all.get(key)).map(Node::plain_text);
+        label.or(Some(format!("{}/{}", namespace(self.monitor).unwrap_or("default"), name(self.monitor))))
     }
 
     fn port(&self, endpoint: &Node, workload: &Node) -> Option<u16> {

@@ -2,7 +2,7 @@
 //! other files.
 
 use crate::yaml_tree::{Node, Value};
-use crate::{Place, release};
+use crate::{SourceLocation, release};
 pub use vaultquake_input::UNKNOWN;
 use vaultquake_input::client_path::is_in;
 
@@ -38,7 +38,11 @@ pub fn referred<'o>(objects: &[&'o Node], from: &Node, wanted_kind: &str, wanted
 }
 
 pub fn command(container: &Node) -> String {
-    ["command", "args"].iter().filter_map(|key| container.get(key)).map(|words| words.words() + " ").collect()
+    ["command", "args"]
+        .iter()
+        .filter_map(|key| container.get(key))
+        .map(|command| command.plain_text() + " ")
+        .collect()
 }
 
 /// Agents, unsealers and toolboxes use the image of the server too.
@@ -58,15 +62,15 @@ pub fn server_container(object: &Node) -> Option<&Node> {
             || has_api && !has("agent") && !has("proxy");
         ["vault server -", "bao server -", "vault server \\", "bao server \\"]
             .iter()
-            .any(|words| command.contains(words))
+            .any(|phrase| command.contains(phrase))
             || serves && (has_image || is_named && has_api)
     })
 }
 
 /// Makes an object from an outline. A text such as `=server.resources` is replaced by what `values` has under
 /// that key, with its place. A list inside a list gives its items.
-pub fn build(outline: &serde_json::Value, values: &Node, place: &Place) -> Node {
-    let part = |outline| build(outline, values, place);
+pub fn build(outline: &serde_json::Value, values: &Node, location: &SourceLocation) -> Node {
+    let part = |outline| build(outline, values, location);
     let value = match outline {
         serde_json::Value::Object(fields) => {
             Value::Map(fields.iter().map(|(key, field)| (key.clone(), part(field))).collect())
@@ -81,13 +85,13 @@ pub fn build(outline: &serde_json::Value, values: &Node, place: &Place) -> Node 
         }
         scalar => {
             let Some(key) = scalar.as_str().and_then(|text| text.strip_prefix('=')) else {
-                return Node::from_json(scalar, place);
+                return Node::from_json(scalar, location);
             };
             let found = values.at(key).filter(|node| !is_empty(node)).cloned();
-            return found.unwrap_or_else(|| Node { place: values.place_of(key), value: Value::Null });
+            return found.unwrap_or_else(|| Node { location: values.location_of(key), value: Value::Null });
         }
     };
-    Node { place: place.clone(), value }
+    Node { location: location.clone(), value }
 }
 
 pub fn is_empty(node: &Node) -> bool {

@@ -63,7 +63,7 @@ fn is_long_form(word: &str, name: &str, namespace: Option<&str>) -> bool {
 }
 
 fn supervised(server: &Server, workload: &Node, container: &Node) -> ServerProcess {
-    let mut process = ServerProcess::in_container(&container.place);
+    let mut process = ServerProcess::in_container(&container.location);
     let pod = workload.at(POD).unwrap_or(workload);
     let back_off = RestartPolicy::endless("of the kubelet", Span::from_secs(10));
     process.supervisor.restart = Some(RestartPolicy { max_delay: Some(Span::from_secs(300)), ..back_off });
@@ -72,7 +72,7 @@ fn supervised(server: &Server, workload: &Node, container: &Node) -> ServerProce
             let written = container.get(key).filter(|written| !written.entries().is_empty())?;
             let read = probe(written, pod, container);
             if read.is_none() {
-                process.skip(&written.place, key);
+                process.skip(&written.location, key);
             }
             read
         });
@@ -120,7 +120,7 @@ fn supervised(server: &Server, workload: &Node, container: &Node) -> ServerProce
         (pod, "initContainers", !pod.list("initContainers").is_empty()),
     ] {
         if matters {
-            process.skip(&holder.place_of(key), key);
+            process.skip(&holder.location_of(key), key);
         }
     }
     let untested = "the pods' scheduling, resource limits, sidecars and `preStop` hook";
@@ -139,7 +139,7 @@ fn probe(probe: &Node, pod: &Node, container: &Node) -> Option<PodProbe> {
         let named = container.list("ports").iter().find(|port| port.text("name") == probe.text(key));
         probe.number(key).or_else(|| named?.number("containerPort"))
     };
-    let (check, port) = if let Some(command) = probe.at("exec.command").map(Node::words) {
+    let (check, port) = if let Some(command) = probe.at("exec.command").map(Node::plain_text) {
         let is_status = command.contains("vault status") || command.contains("bao status");
         (is_status && !command.trim().contains(['|', ';', '&', '\n'])).then_some((PodCheck::Status, 8200))?
     } else if probe.get("tcpSocket").is_some() {
@@ -159,5 +159,5 @@ fn probe(probe: &Node, pod: &Node, container: &Node) -> Option<PodProbe> {
         failures: number("failureThreshold", 3)?,
         grace: seconds(grace, pod.number(grace).unwrap_or(30))?,
     };
-    if is_unevaluated(&probe.words()) { None } else { Some(read) }
+    if is_unevaluated(&probe.plain_text()) { None } else { Some(read) }
 }

@@ -5,7 +5,7 @@ use super::objects::is_unevaluated;
 use super::workload;
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
-use crate::{Code, Fact, FileRole, Finding, Harm, Place, UnreadFile};
+use crate::{Code, Fact, FileRole, Finding, Harm, SourceLocation, UnreadFile};
 use std::mem::take;
 use vaultquake_kubecheck::check::Risk;
 use vaultquake_model::bail;
@@ -33,11 +33,11 @@ const ROUTE: [&str; 8] = [
 pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
     let values = Values::new(release);
     if values.replicas() == 0 {
-        bail!("{}: {NO_REPLICAS}", values.root.place_of(REPLICAS));
+        bail!("{}: {NO_REPLICAS}", values.root.location_of(REPLICAS));
     }
     let has_mode = values.is_ha()
         || values.is_on("server.dev.enabled")
-        || doubt(release, &values, &MODE).is_some()
+        || uncertainty_of(release, &values, &MODE).is_some()
         || values.root.flag("server.standalone.enabled") != Some(false);
     let has_server = has_mode && runs_servers(&values.root);
     let companions = values.companions();
@@ -46,11 +46,11 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
     let Some(mut deployed) = has_server.then(read).flatten() else {
         bail!(
             "{}: with these values the chart runs no server; give the files of a running deployment",
-            release.place
+            release.location
         )
     };
     deployed.by = "a Helm release";
-    deployed.place = release.place.clone();
+    deployed.location = release.location.clone();
     for file in &mut deployed.files {
         if has_file(&release.values, &file.path) {
             file.taken_for = FileRole::HelmValues;
@@ -66,7 +66,7 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
         deployed
             .operations
             .details
-            .sightings
+            .observations
             .retain(|sighting| sighting.property != Property::UnpinnedVersion);
     }
     let key = values.configuration_key();
@@ -74,7 +74,7 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
         let what =
             format!("The chart cannot be installed, because `{key}` is a structure where it needs a text.");
         let finding =
-            Finding::of_harm(Code::BadValue, Harm::DoesNotStart, what).at([values.root.place_of(key)]);
+            Finding::of_harm(Code::BadValue, Harm::DoesNotStart, what).at([values.root.location_of(key)]);
         deployed
             .findings
             .push(finding.advising("Write the same configuration as HCL or JSON, after `config: |`."));
@@ -87,7 +87,7 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
             .assumptions
             .push(format!("The values have no `{key}`, so the servers have the chart's configuration."));
     }
-    add_doubts(release, &values, &mut deployed);
+    add_uncertainties(release, &values, &mut deployed);
     Ok(deployed)
 }
 
@@ -102,16 +102,16 @@ fn wrong_type(values: &Values, key: &str) -> Finding {
     let needed = if key == REPLICAS { "a whole number" } else { "`true` or `false`" };
     let what = format!("The chart cannot be installed, because `{key}` is not {needed} without quotes.");
     Finding::of_harm(Code::BadValue, Harm::DoesNotStart, what)
-        .at([values.root.place_of(key)])
+        .at([values.root.location_of(key)])
         .advising("Correct it, after `helm get values` has shown what the running release has.")
 }
 
 fn has_file(node: &Node, path: &std::path::Path) -> bool {
-    node.place.file == path || node.children().any(|child| has_file(child, path))
+    node.location.file == path || node.children().any(|child| has_file(child, path))
 }
 
 /// Why what these keys decide is not certain.
-fn doubt(release: &HelmRelease, values: &Values, keys: &[&str]) -> Option<String> {
+fn uncertainty_of(release: &HelmRelease, values: &Values, keys: &[&str]) -> Option<String> {
     let unevaluated = unevaluated(values, keys).map(|key| format!("`{key}` could not be evaluated"));
     let mistyped =
         values.mistyped().find(|key| overlaps(key, keys)).map(|key| format!("`{key}` has the wrong type"));
@@ -122,20 +122,20 @@ fn unevaluated<'v>(values: &'v Values, keys: &[&str]) -> Option<&'v String> {
     values.unevaluated.iter().find(|key| overlaps(key, keys))
 }
 
-fn overlaps(own: &str, keys: &[&str]) -> bool {
+fn overlaps(release_name: &str, keys: &[&str]) -> bool {
     let is_below = |inner: &str, outer: &str| format!("{inner}.").starts_with(&format!("{outer}."));
-    keys.iter().any(|key| is_below(own, key) || is_below(key, own))
+    keys.iter().any(|key| is_below(release_name, key) || is_below(key, release_name))
 }
 
-fn add_doubts(release: &HelmRelease, values: &Values, deployed: &mut Deployed) {
+fn add_uncertainties(release: &HelmRelease, values: &Values, deployed: &mut Deployed) {
     fn weaken<T>(fact: &mut Fact<T>, reason: Option<String>) {
         *fact = reason.as_deref().into_iter().fold(take(fact), Fact::doubted);
     }
-    if doubt(release, values, &MODE).is_some() {
+    if uncertainty_of(release, values, &MODE).is_some() {
         // Which services exist is then not certain.
         deployed.findings.retain(|finding| finding.code != Code::NoListener);
     }
-    let of = |keys: &[&str]| doubt(release, values, keys);
+    let of = |keys: &[&str]| uncertainty_of(release, values, keys);
     let facts = &mut deployed.facts;
     weaken(&mut facts.version, of(&["server.image"]));
     weaken(&mut facts.nodes, of(&[REPLICAS]).or(of(&MODE)));
@@ -146,12 +146,12 @@ fn add_doubts(release: &HelmRelease, values: &Values, deployed: &mut Deployed) {
     }
     if release.hidden_values.is_some() {
         let notes = &mut deployed.operations.notes;
-        let is_of_values = |place: &Place| has_file(&release.values, &place.file);
-        if notes.unsealer.place().is_some_and(is_of_values) {
+        let is_of_values = |location: &SourceLocation| has_file(&release.values, &location.file);
+        if notes.unsealer.location().is_some_and(is_of_values) {
             weaken(&mut notes.unsealer, release.hidden_values.clone());
         }
-        for job in notes.backups.iter_mut().filter(|job| is_of_values(&job.schedule.place)) {
-            job.doubt.get_or_insert("some values of the release are not seen");
+        for job in notes.backups.iter_mut().filter(|job| is_of_values(&job.schedule.location)) {
+            job.uncertainty.get_or_insert("some values of the release are not seen");
         }
     }
     // No statement of a fact can take the place of these.
@@ -163,8 +163,8 @@ fn add_doubts(release: &HelmRelease, values: &Values, deployed: &mut Deployed) {
         "server.updateStrategyType",
     ];
     if let Some(key) = unevaluated(values, &unstatable).or(unevaluated(values, &MODE)) {
-        let why = format!("`{key}` could not be evaluated; give the output of `helm template`");
-        deployed.unread.push(UnreadFile { path: values.root.place_of(key).file, why });
+        let reason = format!("`{key}` could not be evaluated; give the output of `helm template`");
+        deployed.unread.push(UnreadFile { path: values.root.location_of(key).file, reason });
     }
 }
 
@@ -174,7 +174,7 @@ fn in_values(release: &HelmRelease, values: &Values, risk: Risk) -> Option<Findi
     let keys: Vec<_> = keys.iter().map(String::as_str).collect();
     let written =
         keys.iter().filter(|key| !key.ends_with(".config")).filter_map(|key| release.values.at(key));
-    let written: Vec<_> = written.map(|node| node.place.clone()).collect();
+    let written: Vec<_> = written.map(|node| node.location.clone()).collect();
     let is_name_known = values.namespace.is_some() && !is_unevaluated(&values.full_name);
     if unevaluated(values, &[&keys[..], &MODE].concat()).is_some()
         || release.hidden_values.is_some() && written.is_empty() && finding.harm != Harm::LessReserve

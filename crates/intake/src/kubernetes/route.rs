@@ -23,7 +23,7 @@ const PUBLISHES: &str = "spec.publishNotReadyAddresses";
 struct Way<'w> {
     service: &'w Service,
     written: &'w Node,
-    entrance: &'w Node,
+    ingress: &'w Node,
 }
 
 /// Returns the ingresses and routes that lead to the servers.
@@ -38,7 +38,7 @@ pub fn add<'o>(
         .into_iter()
         .filter_map(|service| {
             let written = referred(objects, workload, "Service", resources::name(service))?;
-            Some(Way { service, written, entrance: written })
+            Some(Way { service, written, ingress: written })
         })
         .collect();
     let mut routed = Vec::new();
@@ -47,10 +47,10 @@ pub fn add<'o>(
     {
         deployed.findings.extend(dead_end(server, workload, entrance));
         let reached = direct.iter().filter(|way| leads_to("", entrance, namespace(entrance), way.written));
-        routed.extend(reached.map(|way| Way { entrance, ..*way }));
+        routed.extend(reached.map(|way| Way { ingress: entrance, ..*way }));
     }
     for way in direct.iter().chain(&routed) {
-        deployed.take(&way.entrance.place.file, FileRole::KubernetesObjects);
+        deployed.take(&way.ingress.location.file, FileRole::KubernetesObjects);
     }
     let usable: Vec<_> = direct.into_iter().filter(|way| way.is_for_any_client()).collect();
     let is_exposed = |way: &&Way| matches!(way.written.text("spec.type"), Some("LoadBalancer" | "NodePort"));
@@ -83,7 +83,7 @@ pub fn add<'o>(
             Fact::guessed(route.clone(), "no ingress or load balancer shows which service clients use")
         }),
     };
-    routed.iter().map(|way| way.entrance).collect()
+    routed.iter().map(|way| way.ingress).collect()
 }
 
 /// The charts point their routes at the leader's service even if that is turned off.
@@ -91,7 +91,7 @@ fn dead_end(server: &Server, workload: &Node, entrance: &Node) -> Option<Finding
     let named = |suffix: &str| format!("{}{suffix}", server.name());
     let has = |suffix| server.service(&named(suffix)).is_some();
     let service = json!({ "metadata": { "name": named("-active"), "namespace": namespace(workload) } });
-    let is_used = leads_to("", entrance, namespace(entrance), &Node::from_json(&service, &workload.place));
+    let is_used = leads_to("", entrance, namespace(entrance), &Node::from_json(&service, &workload.location));
     if !is_used || !has("") || !has("-internal") || has("-active") {
         return None;
     }
@@ -99,7 +99,7 @@ fn dead_end(server: &Server, workload: &Node, entrance: &Node) -> Option<Finding
     let what = "Clients are sent to the leader's service, which does not exist.";
     Some(
         Finding::of_harm(Code::NoListener, Harm::DoesNotStart, what)
-            .at([entrance.place.clone()])
+            .at([entrance.location.clone()])
             .advising("Lead them to the service of all servers, or turn `server.service.active` on."),
     )
 }
@@ -161,27 +161,27 @@ impl Way<'_> {
     }
 
     fn balances_requests(&self) -> bool {
-        OF_HTTP.contains(&kind(self.entrance)) && !self.entrance.mentions("passthrough")
+        OF_HTTP.contains(&kind(self.ingress)) && !self.ingress.mentions("passthrough")
     }
 
     fn route(&self, server: &Server) -> Fact<Route> {
-        let place = self.entrance.place_of("spec.type");
+        let location = self.ingress.location_of("spec.type");
         if self.leader_service(server).is_some() {
-            return Fact::Read(Route::Leader, place);
+            return Fact::Read(Route::Leader, location);
         }
         let probe = self.readiness(server);
         let path =
             probe.and_then(|probe| equivalent_request(server, probe)).filter(|path| !is_unevaluated(path));
-        let name = match kind(self.entrance) {
+        let name = match kind(self.ingress) {
             "Service" => "a Kubernetes service",
             "Ingress" => "a Kubernetes ingress",
             "Route" => "an OpenShift route",
             _ => "a Kubernetes gateway",
         };
         let check = probe.map(|probe| self.check(server, probe, path.as_deref()));
-        let route = Fact::Read(Route::Balanced { name: name.into(), check }, place);
+        let route = Fact::Read(Route::Balanced { name: name.into(), check }, location);
         let mut annotations =
-            [self.entrance, self.written].into_iter().filter_map(|object| object.at("metadata.annotations"));
+            [self.ingress, self.written].into_iter().filter_map(|object| object.at("metadata.annotations"));
         if annotations.any(|all| OWN_CHECKS.iter().any(|word| all.mentions(word))) {
             route.doubted("annotations give the cloud's balancer a health check of its own")
         } else if probe.is_some() && path.is_none() {

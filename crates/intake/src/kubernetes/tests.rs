@@ -83,7 +83,7 @@ fn read(texts: &[&str], change: impl FnOnce(&mut HelmRelease)) -> Option<Deploye
         chart_version: Fact::Unknown,
         name: "vault".into(),
         namespace: Some("safe".into()),
-        place: values.place.clone(),
+        location: values.location.clone(),
         values,
         hidden_values: None,
     };
@@ -102,7 +102,7 @@ fn of_openbao(texts: &[&str]) -> Deployed {
 fn codes(texts: &[&str]) -> String {
     let deployed = chart(texts);
     let properties =
-        deployed.operations.details.sightings.iter().map(|sighting| format!("{:?}", sighting.property));
+        deployed.operations.details.observations.iter().map(|sighting| format!("{:?}", sighting.property));
     deployed
         .findings
         .iter()
@@ -117,7 +117,7 @@ fn sound_files_have_no_finding() {
     assert_eq!([codes(&[VALUES]), codes(&[MANIFESTS])], ["", ""]);
     let [values, manifests] = [VALUES, MANIFESTS].map(|text| chart(&[text]).facts);
     assert_eq!([values.nodes.known(), manifests.nodes.known()], [Some(&3); 2]);
-    assert_eq!(values.version, Fact::Read("1.21.4".into(), source("").place(2)));
+    assert_eq!(values.version, Fact::Read("1.21.4".into(), source("").location(2)));
     assert_eq!(manifests.product.known(), Some(&Product::OpenBao));
     assert_eq!(values.route.known(), Some(&Route::Leader));
     assert!(matches!(manifests.route, Fact::Guessed(Route::Balanced { check: Some(_), .. }, _)));
@@ -242,9 +242,12 @@ fn the_configuration_and_the_findings_have_their_lines() {
     let deployed = chart(&[&VALUES.replace("Addresses: false", "Addresses: true")]);
     let config = &deployed.configurations[0][0].source;
     assert_eq!((config.first_line, config.indent, config.is_editable), (12, 8, true));
-    assert_eq!(deployed.findings[0].places()[0].line, 3);
+    assert_eq!(deployed.findings[0].locations()[0].line, 3);
     assert_eq!(deployed.findings[0].fix.to_string(), "Set `server.service.publishNotReadyAddresses: false`.");
-    assert_eq!(chart(&[&MANIFESTS.replace("replicas: 3", "replicas: 2")]).findings[0].places()[0].line, 24);
+    assert_eq!(
+        chart(&[&MANIFESTS.replace("replicas: 3", "replicas: 2")]).findings[0].locations()[0].line,
+        24
+    );
 }
 
 #[test]
@@ -262,7 +265,7 @@ fn only_a_known_chart_fixes_the_version() {
         [("0.29.1", Some("1.18.1")), ("~0.29.1", None), ("0.29", None), ("0.99.0", None)]
     {
         let pin = |release: &mut HelmRelease| {
-            release.chart_version = Fact::Read(pinned.into(), release.place.clone())
+            release.chart_version = Fact::Read(pinned.into(), release.location.clone())
         };
         assert_eq!(read(&["server: {}"], pin).unwrap().facts.version.known().map(String::as_str), expected);
     }

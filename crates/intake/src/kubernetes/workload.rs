@@ -5,7 +5,8 @@ use super::{alerts, configuration, jobs, monitors, route};
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
 use crate::{
-    AuditDevice, Code, Fact, FileRole, Finding, Harm, Place, Placed, Route, Unsealer, operations, release,
+    AuditDevice, Code, Fact, FileRole, Finding, Harm, Located, Route, SourceLocation, Unsealer, operations,
+    release,
 };
 use k8s_openapi::api::core::v1::PodSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
@@ -46,7 +47,7 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
     }
     let container = server_container(object)?;
     let by = if kind(object) == "Deployment" { "a Deployment" } else { Deployed::STATEFUL_SET };
-    let mut deployed = Deployed { is_on_kubernetes: true, ..Deployed::new(by, object.place.clone()) };
+    let mut deployed = Deployed { is_on_kubernetes: true, ..Deployed::new(by, object.location.clone()) };
     let mut resources = Resources::default();
     let mut left_out = resources.add_untyped(as_stateful_set(object, container));
     left_out.retain(|field| !DISPENSABLE.iter().any(|part| field.contains(part)));
@@ -57,13 +58,13 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
         let has_placeholder = ["subjects", "roleRef", "rules"]
             .iter()
             .filter_map(|key| other.get(key))
-            .any(|field| is_unevaluated(&field.words()));
+            .any(|field| is_unevaluated(&field.plain_text()));
         if !is_whole || has_placeholder {
             resources.unread.extend(GRANTING.into_iter().filter(|granting| *granting == kind(other)));
         }
     }
-    deployed.take(&object.place.file, FileRole::KubernetesObjects);
-    deployed.facts.restarts = Fact::Read(true, object.place.clone());
+    deployed.take(&object.location.file, FileRole::KubernetesObjects);
+    deployed.facts.restarts = Fact::Read(true, object.location.clone());
     let set = if left_out.contains(&String::new()) { None } else { resources.stateful_sets.first() };
     if let Some(installation) = set.and_then(|set| Installation::new(&resources, set)) {
         inspect(&installation, |server| {
@@ -76,10 +77,10 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
              `helm template` or `kustomize build`",
             field.trim_start_matches('/').replace('/', ".")
         );
-        deployed.leave(&object.place.file, reason);
+        deployed.leave(&object.location.file, reason);
         deployed.findings.retain(|finding| finding.harm == Harm::LessReserve);
-        for sighting in &mut deployed.operations.details.sightings {
-            sighting.place.doubt("the rest of the pod does not change that");
+        for sighting in &mut deployed.operations.details.observations {
+            sighting.location.mark_uncertain("the rest of the pod does not change that");
         }
         deployed.facts.route =
             take(&mut deployed.facts.route).doubted("a part of the pod could not be evaluated");
@@ -111,13 +112,13 @@ fn as_stateful_set(object: &Node, container: &Node) -> Value {
     if object.text("spec.replicas").is_some_and(is_unevaluated) {
         set["spec"]["replicas"] = 3.into();
     }
-    let mut own = container.to_json();
+    let mut rendered = container.to_json();
     let is_openbao = command(container).contains("bao server") || container.text("name") == Some("openbao");
-    own["name"] = if is_openbao { "openbao" } else { "vault" }.into();
+    rendered["name"] = if is_openbao { "openbao" } else { "vault" }.into();
     let others =
         object.list("spec.template.spec.containers").iter().filter(|other| !std::ptr::eq(*other, container));
     set["spec"]["template"]["spec"]["containers"] =
-        [own].into_iter().chain(others.map(Node::to_json)).collect();
+        [rendered].into_iter().chain(others.map(Node::to_json)).collect();
     set
 }
 
@@ -135,11 +136,11 @@ impl Workload<'_> {
         alerts::add(objects, deployed);
         monitors::add(server, object, objects, deployed);
         for budget in &server.resources.budgets {
-            let own = referred(objects, object, "PodDisruptionBudget", resources::name(budget));
-            if let Some(own) = own
+            let referenced = referred(objects, object, "PodDisruptionBudget", resources::name(budget));
+            if let Some(referenced) = referenced
                 && budget.spec.iter().any(|spec| self.is_selected(&spec.selector))
             {
-                deployed.take(&own.place.file, FileRole::KubernetesObjects);
+                deployed.take(&referenced.location.file, FileRole::KubernetesObjects);
             }
         }
         let unsealer = operations::facts(&deployed.operations, "raft").unseal;
@@ -162,15 +163,15 @@ impl Workload<'_> {
             if is_uncertain && rests_on_whole_text {
                 continue;
             }
-            let place = self.place_of(&risk, deployed);
-            risk.finding = Finding { object: None, ..risk.finding.at([place]) };
+            let index = self.location_of(&risk, deployed);
+            risk.finding = Finding { object: None, ..risk.finding.at([index]) };
             deployed.findings.extend(adapt(risk));
         }
         super::hazards::add(server, object, container, objects, deployed);
         deployed.findings.sort_by_key(|finding| finding.harm);
     }
 
-    fn place_of(&self, risk: &Risk, deployed: &Deployed) -> Place {
+    fn location_of(&self, risk: &Risk, deployed: &Deployed) -> SourceLocation {
         let subject = risk.finding.object.as_ref().filter(|subject| subject.kind != "StatefulSet");
         let other =
             subject.and_then(|subject| referred(self.objects, self.object, subject.kind, &subject.name));
@@ -178,25 +179,25 @@ impl Workload<'_> {
         let is_in_text = other.is_some_and(|other| kind(other) == "ConfigMap")
             || risk.finding.code == Code::NoRegistration;
         if is_in_text && let Some(text) = text {
-            return text.source.place(risk.line.unwrap_or(1));
+            return text.source.location(risk.line.unwrap_or(1));
         }
         if let Some(other) = other {
-            return other.place_of(&format!("spec.{}", risk.field));
+            return other.location_of(&format!("spec.{}", risk.field));
         }
         if risk.finding.code == Code::AuditNotRotated
             && let Some(folder) = self.audit_folder()
         {
-            return folder.place.clone();
+            return folder.location.clone();
         }
         let first = risk.field.split('.').next().unwrap_or_default();
         let mut parts =
             [Some(self.container), self.object.at(POD), self.object.get("spec")].into_iter().flatten();
-        parts.find(|part| part.get(first).is_some()).unwrap_or(self.object).place_of(risk.field)
+        parts.find(|part| part.get(first).is_some()).unwrap_or(self.object).location_of(risk.field)
     }
 
     fn add_release(&self, deployed: &mut Deployed) {
         let Self { server, container, .. } = self;
-        let place = container.place_of("image");
+        let location = container.location_of("image");
         let image = server.image().split('@').next().unwrap_or_default();
         let last_part = image.rsplit('/').next().unwrap_or_default();
         let tag = last_part.split_once(':').map_or("", |(_, tag)| tag);
@@ -204,8 +205,8 @@ impl Workload<'_> {
         let version = if is_unevaluated(tag) { None } else { release.full_version() };
         let is_series =
             version.as_deref().and_then(Version::parse).is_some_and(|version| version.is_series());
-        let mut version = version.map_or(Fact::Unknown, |version| Fact::Read(version, place.clone()));
-        let mut product = Fact::Read(server.product, place);
+        let mut version = version.map_or(Fact::Unknown, |version| Fact::Read(version, location.clone()));
+        let mut product = Fact::Read(server.product, location);
         if is_series {
             version = version.doubted("that tag moves with each patch release");
         }
@@ -226,10 +227,10 @@ impl Workload<'_> {
     }
 
     fn nodes(&self) -> Fact<u8> {
-        let place = self.object.place_of("spec.replicas");
+        let location = self.object.location_of("spec.replicas");
         match self.object.text("spec.replicas").map_or(Ok(1), str::parse) {
-            Ok(count) => Fact::Read(count, place),
-            Err(_) => Fact::guessed(3, format!("the number at {place} could not be evaluated")),
+            Ok(count) => Fact::Read(count, location),
+            Err(_) => Fact::guessed(3, format!("the number at {location} could not be evaluated")),
         }
     }
 
@@ -239,20 +240,20 @@ impl Workload<'_> {
 
     fn zones(&self) -> Fact<u8> {
         let pod = self.server.pod_spec();
-        let place = |field: &str| self.object.place_of(&format!("{POD}.{field}"));
+        let location = |field: &str| self.object.location_of(&format!("{POD}.{field}"));
         let is_by_zone = |label: &str, selector| ZONE_LABELS.contains(&label) && self.is_selected(selector);
         let apart = pod.affinity.iter().filter_map(|affinity| affinity.pod_anti_affinity.as_ref());
         let mut required =
             apart.flat_map(|rules| items(&rules.required_during_scheduling_ignored_during_execution));
         let mut spread = items(&pod.topology_spread_constraints).iter();
         if pod.node_selector.iter().flatten().any(|(label, _)| ZONE_LABELS.contains(&label.as_str())) {
-            Fact::Read(1, place("nodeSelector"))
+            Fact::Read(1, location("nodeSelector"))
         } else if required.any(|rule| is_by_zone(&rule.topology_key, &rule.label_selector)) {
-            self.nodes().known().map_or(Fact::Unknown, |nodes| Fact::Read(*nodes, place("affinity")))
+            self.nodes().known().map_or(Fact::Unknown, |nodes| Fact::Read(*nodes, location("affinity")))
         } else if spread.any(|rule| is_by_zone(&rule.topology_key, &rule.label_selector)) {
             let reason = format!(
                 "{} spreads the pods over zones, of which most regions have three",
-                place("topologySpreadConstraints")
+                location("topologySpreadConstraints")
             );
             Fact::guessed(self.server.replicas().min(3) as u8, reason)
         } else {
@@ -265,9 +266,12 @@ impl Workload<'_> {
         mounts.find(|mount| mount.text("name").is_some_and(|name| name.contains("audit")))?.get("mountPath")
     }
 
-    fn audit(&self) -> Fact<Vec<Placed<AuditDevice>>> {
+    fn audit(&self) -> Fact<Vec<Located<AuditDevice>>> {
         let Some(folder) = self.audit_folder() else { return Fact::Unknown };
-        let device = Placed { value: AuditDevice::File(folder.words().into()), place: folder.place.clone() };
-        Fact::guessed(vec![device], format!("{} gives the servers a volume for audit logs", folder.place))
+        let device = Located {
+            value: AuditDevice::File(folder.plain_text().into()),
+            location: folder.location.clone(),
+        };
+        Fact::guessed(vec![device], format!("{} gives the servers a volume for audit logs", folder.location))
     }
 }

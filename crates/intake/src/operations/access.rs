@@ -4,7 +4,7 @@ use super::calendar::duration;
 use crate::operation_notes::Access;
 use crate::shell::{Command, has_gap, operands, option};
 use crate::terraform::{Resource, Value};
-use crate::{Place, Placed, Source};
+use crate::{Located, Source, SourceLocation};
 use std::collections::BTreeMap;
 use vaultquake_model::Span;
 
@@ -30,11 +30,11 @@ pub(super) fn read_command(command: &Command, access: &mut Access) -> Option<()>
         ["write", path, pairs @ ..] => ((*path).to_owned(), pairs.to_vec()),
         _ => return None,
     };
-    add_object(&path, pairs.iter().filter_map(|pair| pair.split_once('=')), &command.place, access)
+    add_object(&path, pairs.iter().filter_map(|pair| pair.split_once('=')), &command.location, access)
 }
 
 pub(super) fn read_resource(
-    Resource { kind, values, place, .. }: &Resource,
+    Resource { kind, values, location, .. }: &Resource,
     access: &mut Access,
 ) -> Option<()> {
     let text = |key: &str| values.text_at(key);
@@ -52,7 +52,11 @@ pub(super) fn read_resource(
         }
         "policy" => {
             let known = values.get("policy").filter(Value::is_wholly_known);
-            return add_policy(&text("name")?, known.and_then(|rules| rules.source(place)).as_ref(), access);
+            return add_policy(
+                &text("name")?,
+                known.and_then(|rules| rules.source(location)).as_ref(),
+                access,
+            );
         }
         "pki_secret_backend_role" => format!("{}/roles/{}", text("backend")?, text("name")?),
         other => {
@@ -66,7 +70,7 @@ pub(super) fn read_resource(
     };
     let pairs: Vec<_> =
         values.entries()?.keys().filter_map(|key| Some((key, written(values.get(key)?)))).collect();
-    add_object(&path, pairs.iter().map(|(key, value)| (key.as_str(), value.as_str())), place, access)
+    add_object(&path, pairs.iter().map(|(key, value)| (key.as_str(), value.as_str())), location, access)
 }
 
 fn add_mount(path: &str, kind: &str, version: Option<&str>, access: &mut Access) -> Option<()> {
@@ -83,7 +87,7 @@ fn add_mount(path: &str, kind: &str, version: Option<&str>, access: &mut Access)
 fn add_policy(name: &str, source: Option<&Source>, access: &mut Access) -> Option<()> {
     // A drill's client has neither the identity nor the parameters on which rules may depend.
     let known = source.filter(|source| !has_gap(&source.text) && !source.text.contains("_parameters"));
-    let rules = known.map(|source| Placed { value: source.text.clone(), place: source.place(1) });
+    let rules = known.map(|source| Located { value: source.text.clone(), location: source.location(1) });
     access.policies.insert(name.to_lowercase(), rules);
     Some(())
 }
@@ -91,7 +95,7 @@ fn add_policy(name: &str, source: Option<&Source>, access: &mut Access) -> Optio
 fn add_object<'t>(
     path: &str,
     pairs: impl Iterator<Item = (&'t str, &'t str)>,
-    place: &Place,
+    location: &SourceLocation,
     access: &mut Access,
 ) -> Option<()> {
     let pairs: BTreeMap<_, _> = pairs.into_iter().collect();
@@ -101,7 +105,7 @@ fn add_object<'t>(
         && pairs.get("no_store").is_none_or(|flag| *flag == "false")
         && ttl.is_some_and(|ttl| !ttl.0.is_zero() && ttl <= SHORT_CERTIFICATE)
     {
-        access.storing_pki_role = Some(place.clone());
+        access.storing_pki_role = Some(location.clone());
     }
     let options = access.objects.entry(path.trim_matches('/').to_owned()).or_default();
     for (key, value) in pairs {

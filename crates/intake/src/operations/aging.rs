@@ -2,14 +2,14 @@
 
 use crate::operation_notes::{OperationNotes, Parent};
 use crate::shell::file_name;
-use crate::{Operations, Placed, Role, Tree};
+use crate::{Located, Operations, Role, Tree};
 use vaultquake_model::SealToken;
 use vaultquake_rules::details::TokenEnd;
 
 const RENEWALS: [&str; 4] = ["token renew", "token/renew", "renew_self", "\"token_file\""];
 
 /// Only if a file creates every login with the right to a snapshot, and all of them end.
-pub(super) fn backup_login(operations: &Operations, tree: &Tree) -> Option<Placed<TokenEnd>> {
+pub(super) fn backup_login(operations: &Operations, tree: &Tree) -> Option<Located<TokenEnd>> {
     let OperationNotes { access, created_tokens, backups, .. } = &operations.notes;
     backups.first().filter(|_| !operations.notes.replaces_credentials)?;
     let takes_snapshots = |policy: &str| {
@@ -27,7 +27,7 @@ pub(super) fn backup_login(operations: &Operations, tree: &Tree) -> Option<Place
             SealToken::Periodic if tree.mentions_any(&RENEWALS) => return None,
             SealToken::Periodic => TokenEnd::NotRenewed,
         };
-        Some(Placed { value, place: token.place.clone() })
+        Some(Located { value, location: token.location.clone() })
     });
     let roles = access.objects.iter().filter(|(path, options)| {
         let policies = options.get("token_policies").or(options.get("policies")).and_then(Option::as_ref);
@@ -39,7 +39,7 @@ pub(super) fn backup_login(operations: &Operations, tree: &Tree) -> Option<Place
             Role { secret_id_ttl: Some(ttl), .. } => TokenEnd::SecretIdTtl(*ttl),
             _ => TokenEnd::SecretIdUses(role.secret_id_num_uses.filter(|uses| *uses > 1)?),
         };
-        Some(Placed { value, place: role.place.clone() })
+        Some(Located { value, location: role.location.clone() })
     });
     of_tokens.chain(of_roles).collect::<Option<Vec<_>>>()?.pop()
 }

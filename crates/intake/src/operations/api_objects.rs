@@ -1,13 +1,13 @@
 //! Audit devices and roles, from their options, whichever tool sends them to the server.
 
 use super::calendar::duration;
-use crate::{AuditDevice, FileRole, Operations, Place, Placed, Role};
+use crate::{AuditDevice, FileRole, Located, Operations, Role, SourceLocation};
 use std::path::Path;
 
 pub(super) fn add_audit_device(
     kind: &str,
     file: Option<&str>,
-    place: Place,
+    location: SourceLocation,
     operations: &mut Operations,
 ) -> Option<FileRole> {
     let value = match (kind, file) {
@@ -23,7 +23,7 @@ pub(super) fn add_audit_device(
     };
     let devices = operations.audit_devices.get_or_insert_default();
     // A file can be read twice: as a part of a chart, and by itself.
-    let device = Placed { value, place };
+    let device = Located { value, location };
     if !devices.contains(&device) {
         devices.push(device);
     }
@@ -33,7 +33,7 @@ pub(super) fn add_audit_device(
 /// For a role of any auth method. Batch tokens leave no lease.
 pub(super) fn note_token_ttl<'t>(
     option: impl Fn(&str) -> Option<&'t str>,
-    place: Place,
+    location: SourceLocation,
     operations: &mut Operations,
 ) -> Option<FileRole> {
     let keys =
@@ -43,10 +43,10 @@ pub(super) fn note_token_ttl<'t>(
     match given.into_iter().filter(|ttl| !ttl.0.is_zero()).min() {
         _ if option("token_type").is_some_and(|kind| kind.ends_with("batch")) => {}
         Some(value) if details.token_ttls.longest.as_ref().is_none_or(|known| known.value < value) => {
-            details.token_ttls.longest = Some(Placed { value, place });
+            details.token_ttls.longest = Some(Located { value, location });
         }
         // People, who log in through a browser, are too few to pile leases up.
-        None if option("allowed_redirect_uris").is_none() => details.token_ttls.roles_without.push(place),
+        None if option("allowed_redirect_uris").is_none() => details.token_ttls.roles_without.push(location),
         _ => {}
     }
     Some(FileRole::Roles)
@@ -56,16 +56,16 @@ pub(super) fn note_token_ttl<'t>(
 pub(super) fn add_role<'t>(
     name: &str,
     option: impl Fn(&str) -> Option<&'t str>,
-    place: Place,
+    location: SourceLocation,
     operations: &mut Operations,
 ) -> FileRole {
-    note_token_ttl(&option, place.clone(), operations);
+    note_token_ttl(&option, location.clone(), operations);
     let known =
         operations.roles.iter().position(|role| role.name == name).map(|it| operations.roles.remove(it));
-    if let Some(known) = known.as_ref().filter(|known| known.place != place) {
+    if let Some(known) = known.as_ref().filter(|known| known.location != location) {
         let without_ttl = &mut operations.details.token_ttls.roles_without;
-        let has_none = without_ttl.contains(&known.place);
-        without_ttl.retain(|other| *other != known.place && (has_none || *other != place));
+        let has_none = without_ttl.contains(&known.location);
+        without_ttl.retain(|other| *other != known.location && (has_none || *other != location));
     }
     // Zero stands for the server's default, or for no limit.
     let span =
@@ -74,7 +74,7 @@ pub(super) fn add_role<'t>(
     let uses = option("secret_id_num_uses").map(|uses| uses.parse().ok().filter(|uses| *uses > 0));
     operations.roles.push(Role {
         name: name.to_owned(),
-        place,
+        location,
         token_ttl: span("token_ttl", known.and_then(|role| role.token_ttl)),
         token_max_ttl: span("token_max_ttl", known.and_then(|role| role.token_max_ttl)),
         secret_id_ttl: span("secret_id_ttl", known.and_then(|role| role.secret_id_ttl)),

@@ -5,7 +5,7 @@ use super::calendar::duration;
 use crate::operation_notes::Replacing;
 use crate::shell::{Command, option};
 use crate::terraform::Resource;
-use crate::{FileRole, Operations, Place, Placed, Source};
+use crate::{FileRole, Located, Operations, Source, SourceLocation};
 use vaultquake_model::{Autopilot, Span};
 use vaultquake_rules::details::Membership;
 
@@ -27,7 +27,7 @@ pub(super) fn read_command(command: &Command, operations: &mut Operations) -> Op
         flag if key == "cleanup_dead_servers" && words.contains(&flag) => Some("true".to_owned()),
         flag => option(&words, &flag).or(option(&words, key)).map(str::to_owned),
     };
-    set(given, &command.place, operations)
+    set(given, &command.location, operations)
 }
 
 pub(super) fn read_resource(resource: &Resource, operations: &mut Operations) -> Option<FileRole> {
@@ -35,13 +35,13 @@ pub(super) fn read_resource(resource: &Resource, operations: &mut Operations) ->
         let of_provider = if key == "min_quorum" { Some(QUORUM_MIN.to_string()) } else { None };
         resource.values.get(key).map(|value| value.written()).or(of_provider)
     };
-    set(given, &resource.place, operations)
+    set(given, &resource.location, operations)
 }
 
 /// `None` if a value is not known, or if the server would refuse it.
 fn set(
     given: impl Fn(&str) -> Option<String>,
-    place: &Place,
+    location: &SourceLocation,
     operations: &mut Operations,
 ) -> Option<FileRole> {
     let mut value = operations.notes.autopilot.clone().map(|earlier| earlier.value).unwrap_or_default();
@@ -67,7 +67,7 @@ fn set(
     {
         return None;
     }
-    operations.notes.autopilot = Some(Placed { value, place: place.clone() });
+    operations.notes.autopilot = Some(Located { value, location: location.clone() });
     Some(FileRole::Autopilot)
 }
 
@@ -84,13 +84,13 @@ pub(super) fn note_mentions(source: &Source, operations: &mut Operations) {
 
 impl Operations {
     /// What the running cluster reports, or else what the files set.
-    pub fn autopilot(&self) -> Option<&Placed<Autopilot>> {
+    pub fn autopilot(&self) -> Option<&Located<Autopilot>> {
         self.notes.reported_autopilot.as_ref().or(self.notes.autopilot.as_ref())
     }
 
     /// The scaling group whose new machines have new ids and empty stores.
-    pub fn replacing_group(&self) -> Option<&Place> {
-        self.notes.replacing_group.as_ref().map(|group| &group.place)
+    pub fn replacing_group(&self) -> Option<&SourceLocation> {
+        self.notes.replacing_group.as_ref().map(|group| &group.location)
     }
 
     pub fn replaces_all_machines(&self) -> bool {
@@ -125,7 +125,7 @@ impl Operations {
 pub(super) fn membership(operations: &Operations) -> Membership {
     Membership {
         group: operations.notes.replacing_group.clone(),
-        autopilot: operations.autopilot().map(|options| options.place.clone()),
+        autopilot: operations.autopilot().map(|options| options.location.clone()),
         min_quorum: operations.autopilot().and_then(|options| options.value.min_quorum),
         cleans_up_after: operations.cleans_up_after(),
         cleans_up_between_replacements: operations.cleanup_between_replacements().is_some(),

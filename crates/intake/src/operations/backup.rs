@@ -2,7 +2,7 @@
 
 use super::backup_file::{Fate, fate};
 use super::backup_run;
-use crate::Placed;
+use crate::Located;
 use crate::address::{Address, names_the_server};
 use crate::operation_notes::{BackupJob, Schedule, Subject};
 use crate::shell::{Certainty, Command, UNKNOWN, operands, option};
@@ -17,9 +17,9 @@ const PLAIN_WORDS: &str =
     "backup backups snapshot snapshots raft run do take hourly daily nightly sh py service";
 
 /// The job of a command among all those of one run.
-pub(super) fn job(command: &Command, all: &[Command], schedule: Placed<Schedule>) -> Option<BackupJob> {
+pub(super) fn job(command: &Command, all: &[Command], schedule: Located<Schedule>) -> Option<BackupJob> {
     let subject = subject(command)?;
-    let doubt = match (&subject, command.certainty) {
+    let uncertainty = match (&subject, command.certainty) {
         (Subject::Named, _) if command.foreign_script.is_some() => {
             Some("the job is no shell script, and was not followed")
         }
@@ -33,27 +33,27 @@ pub(super) fn job(command: &Command, all: &[Command], schedule: Placed<Schedule>
     if file == Some("/dev/null") {
         return None;
     }
-    let (kept, doubt) = match file.map(|file| fate(file, command, all)) {
-        Some(Fate::Kept(path)) => (Some(path), doubt),
+    let (kept, uncertainty) = match file.map(|file| fate(file, command, all)) {
+        Some(Fate::Kept(path)) => (Some(path), uncertainty),
         Some(Fate::Deleted) => {
-            (None, doubt.or(Some("the job deletes its file before any command copies it")))
+            (None, uncertainty.or(Some("the job deletes its file before any command copies it")))
         }
-        Some(Fate::PassedOn) | None => (None, doubt),
+        Some(Fate::PassedOn) | None => (None, uncertainty),
     };
-    let place = || command.place.clone();
+    let location = || command.location.clone();
     Some(BackupJob {
         host: if subject == Subject::Storage("raft") {
-            host(command, all).map(|value| Placed { value, place: place() })
+            host(command, all).map(|value| Located { value, location: location() })
         } else {
             None
         },
-        file: kept.map(|value| Placed { value, place: place() }),
-        never_sent: (file.is_some() && backup_run::sends_nothing(command, all)).then(place),
+        file: kept.map(|value| Located { value, location: location() }),
+        never_sent: (file.is_some() && backup_run::sends_nothing(command, all)).then(location),
         logs_in: all.iter().any(|command| command.mentions("/login") || command.mentions("-method")),
         upload: backup_run::upload(file, command, all),
         opens: if subject == Subject::Named { None } else { backup_run::opens(command, all) },
         flaws: backup_run::flaws(command, all),
-        ..BackupJob::new(subject, schedule, doubt)
+        ..BackupJob::new(subject, schedule, uncertainty)
     })
 }
 

@@ -2,7 +2,7 @@
 //! kept.
 
 use super::backup_file::copies;
-use crate::Placed;
+use crate::Located;
 use crate::operation_notes::Upload;
 use crate::shell::{Certainty, Command, UNKNOWN, file_name, has_gap, option};
 use std::path::Path;
@@ -24,7 +24,7 @@ fn object(command: &Command) -> Option<(&str, &str)> {
 }
 
 /// `file` is what the command `save` has written.
-pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Option<Placed<Upload>> {
+pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Option<Located<Upload>> {
     let is_remote = |command: &Command| command.program() != "rsync" || command.mentions(":");
     let sends = |command: &&Command| {
         copies(command) && is_remote(command) && !command.has_any(&["rm", "stat", "alias", "login", "forget"])
@@ -59,7 +59,7 @@ pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Opt
     };
     let value = Upload {
         objects: uploads.iter().map(name_of_object).collect(),
-        doubt: if is_certain {
+        uncertainty: if is_certain {
             None
         } else {
             Some("the files do not show what that command sends, or where it is kept")
@@ -70,7 +70,7 @@ pub(super) fn upload(file: Option<&str>, save: &Command, all: &[Command]) -> Opt
             || all.iter().any(|command| copies(command) && command.mentions(".svc")),
         is_only: uploads.iter().all(|other| object(other).unzip().0 == object(first).unzip().0),
     };
-    Some(Placed { value, place: first.place.clone() })
+    Some(Located { value, location: first.location.clone() })
 }
 
 fn is_local(command: &Command) -> bool {
@@ -84,7 +84,7 @@ pub(super) fn sends_nothing(save: &Command, all: &[Command]) -> bool {
     !uses_mount(save) && save.later(all).iter().all(|command| is_local(command) && !uses_mount(command))
 }
 
-pub(super) fn opens(save: &Command, all: &[Command]) -> Option<Placed<bool>> {
+pub(super) fn opens(save: &Command, all: &[Command]) -> Option<Located<bool>> {
     let encrypts =
         |command: &&Command| ENCRYPTERS.contains(&command.program()) && !command.has_any(&["dgst"]);
     let is_encrypted = save.later(all).iter().any(|command| encrypts(&command));
@@ -106,9 +106,9 @@ pub(super) fn opens(save: &Command, all: &[Command]) -> Option<Placed<bool>> {
         is_local(command) || matches!(command.program(), "aws" | "gsutil" | "gcloud" | "az" | "curl" | "scp")
     };
     match all.iter().find(fetches_key) {
-        Some(command) => Some(Placed { value: false, place: command.place.clone() }),
+        Some(command) => Some(Located { value: false, location: command.location.clone() }),
         None if is_encrypted || !save.later(all).iter().all(is_known) => None,
-        None => Some(Placed { value: true, place: save.place.clone() }),
+        None => Some(Located { value: true, location: save.location.clone() }),
     }
 }
 
@@ -122,7 +122,7 @@ pub(super) fn flaws(save: &Command, all: &[Command]) -> JobFlaws {
             let deletes = command.has_any(&["-delete", "rm"])
                 && command.words.iter().any(|word| word.ends_with(".snap"));
             if deletes {
-                Some(Placed { value: days.saturating_add(1), place: command.place.clone() })
+                Some(Located { value: days.saturating_add(1), location: command.location.clone() })
             } else {
                 None
             }
@@ -131,8 +131,8 @@ pub(super) fn flaws(save: &Command, all: &[Command]) -> JobFlaws {
         None
     };
     JobFlaws {
-        unexported_token: if lacks_token { Some(save.place.clone()) } else { None },
-        ignored_status: if ignores_status(save, all) { Some(save.place.clone()) } else { None },
+        unexported_token: if lacks_token { Some(save.location.clone()) } else { None },
+        ignored_status: if ignores_status(save, all) { Some(save.location.clone()) } else { None },
         deletes_after_days: pruning,
         ..JobFlaws::default()
     }

@@ -6,7 +6,7 @@ use std::collections::HashMap;
 use vaultquake_model::Span;
 
 pub(crate) const TURNED_OFF: Schedule =
-    Schedule::Never { why: "its schedule is turned off", advice: "Find out why, and turn it on again." };
+    Schedule::Never { reason: "its schedule is turned off", advice: "Find out why, and turn it on again." };
 const MONTHS: [&str; 12] =
     ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"];
 const WEEKDAYS: [&str; 7] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"];
@@ -178,7 +178,9 @@ pub(crate) fn cron_schedule(text: &str) -> Schedule {
 }
 
 pub(super) fn schedule(calendars: &[Calendar]) -> Schedule {
-    let never =
-        Schedule::Never { why: "its schedule names a date that does not exist", advice: "Correct the date." };
+    let never = Schedule::Never {
+        reason: "its schedule names a date that does not exist",
+        advice: "Correct the date.",
+    };
     longest_gap(calendars).map_or(never, Schedule::Every)
 }

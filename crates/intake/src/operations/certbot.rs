@@ -1,10 +1,10 @@
 //! Whether anything makes the server load the certificate that certbot renews.
 
-use super::orders::{self, Outcome};
+use super::orders::{self, OrderOutcome};
 use crate::server::Node;
 use crate::shell::{Command, Shell, option};
 use crate::upkeep::Order;
-use crate::{Deployment, Operations, Place, Placed, Source, Tree};
+use crate::{Deployment, Located, Operations, Source, SourceLocation, Tree};
 
 const HOOKS: [&str; 3] = ["--deploy-hook", "--renew-hook", "--post-hook"];
 /// certbot also takes hooks from its own folders and files.
@@ -13,14 +13,19 @@ const OTHER_HOOKS: [&str; 6] =
 
 pub(super) fn read_command(command: &Command, operations: &mut Operations) {
     let Some(arguments) = command.arguments_of(&["certbot"]) else { return };
-    let of_hook =
-        |text: &str| orders::of_script(&Source::implied(&command.place, text.to_owned()), &Shell::default());
+    let of_hook = |text: &str| {
+        orders::of_script(&Source::implied(&command.location, text.to_owned()), &Shell::default())
+    };
     let value = HOOKS.iter().filter_map(|hook| option(arguments, hook)).flat_map(of_hook).collect();
-    operations.upkeep.renewals.push(Placed { value, place: command.place.clone() });
+    operations.upkeep.renewals.push(Located { value, location: command.location.clone() });
 }
 
 /// The places of the renewal and of the listener.
-pub(super) fn without_reload(deployment: &Deployment, node: &Node, tree: &Tree) -> Option<[Place; 2]> {
+pub(super) fn without_reload(
+    deployment: &Deployment,
+    node: &Node,
+    tree: &Tree,
+) -> Option<[SourceLocation; 2]> {
     let upkeep = &deployment.operations.upkeep;
     let renewal = upkeep.renewals.first()?;
     let listener = node.stanzas("listener").into_iter().find(|listener| {
@@ -29,7 +34,10 @@ pub(super) fn without_reload(deployment: &Deployment, node: &Node, tree: &Tree) 
             && !["tls_disable", "tls_auto_reload"].iter().any(|key| listener.body.is_on(key))
     })?;
     let is_idle = |hook: &Vec<Order>| {
-        matches!(orders::outcome(hook, deployment, node), Some(Outcome::Nothing | Outcome::CannotReload))
+        matches!(
+            orders::outcome(hook, deployment, node),
+            Some(OrderOutcome::Nothing | OrderOutcome::CannotReload)
+        )
     };
     // The signal of a log rotation loads certificates too.
     let mut hooks = upkeep
@@ -38,7 +46,7 @@ pub(super) fn without_reload(deployment: &Deployment, node: &Node, tree: &Tree) 
         .map(|renewal| &renewal.value)
         .chain(upkeep.stanzas.iter().map(|stanza| &stanza.after));
     if hooks.all(is_idle) && !tree.mentions_any(&OTHER_HOOKS) {
-        Some([renewal.place.clone(), listener.place])
+        Some([renewal.location.clone(), listener.location])
     } else {
         None
     }

@@ -1,6 +1,6 @@
 //! Terraform's buckets, KMS keys and alarms, as far as they decide what a total loss leaves.
 
-use crate::Placed;
+use crate::Located;
 use crate::operation_notes::RecoveryNotes;
 use crate::terraform::{Resource, Stack, Value};
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,7 +22,7 @@ const KEY_OPTIONS: [&str; 4] = ["kms_key_id", "seal_key_id", "crypto_key", "key_
 
 pub(super) fn read(stack: &Stack, notes: &mut RecoveryNotes) {
     let around = Surroundings::of(stack);
-    for resource in stack.resources.iter().filter(|resource| resource.doubt().is_none()) {
+    for resource in stack.resources.iter().filter(|resource| resource.uncertainty().is_none()) {
         notes.buckets.extend(bucket(resource, &around));
         notes.keys.extend(key(resource, &around, stack));
         if ALARMS.iter().any(|kind| resource.kind.contains(kind)) {
@@ -35,7 +35,7 @@ pub(super) fn read(stack: &Stack, notes: &mut RecoveryNotes) {
                     && values.get("insufficient_data_actions").or(values.get("metric_query")).is_none();
             let value =
                 !ignores_silence && is_about_backups(&format!("{} {}", resource.name, values.to_json()));
-            notes.alarms.push(Placed { value, place: resource.place.clone() });
+            notes.alarms.push(Located { value, location: resource.location.clone() });
         }
     }
 }
@@ -47,12 +47,14 @@ pub(super) fn is_about_backups(text: &str) -> bool {
 
 /// `None` if no file decides it.
 fn is_on(values: &Value, path: &str) -> Option<bool> {
-    values.get(path).map_or(Some(false), |flag| if flag.any_doubt().is_none() { flag.parsed() } else { None })
+    values
+        .get(path)
+        .map_or(Some(false), |flag| if flag.any_uncertainty().is_none() { flag.parsed() } else { None })
 }
 
 /// A plan or a state has no `lifecycle`.
 fn prevents_destroy(resource: &Resource) -> Option<bool> {
-    let is_source = resource.place.file.extension().is_some_and(|ending| ending != "json");
+    let is_source = resource.location.file.extension().is_some_and(|ending| ending != "json");
     if is_source { is_on(&resource.values, "lifecycle.prevent_destroy") } else { None }
 }
 
@@ -119,7 +121,7 @@ fn denies_deletion(policy: &Value) -> bool {
 }
 
 fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
-    let Resource { values, place, .. } = resource;
+    let Resource { values, location: source_location, .. } = resource;
     let leaves_region = match resource.kind.as_str() {
         "aws_s3_bucket" => {
             if values.get("provider").or(values.get("region")).is_none() {
@@ -167,7 +169,7 @@ fn bucket(resource: &Resource, around: &Surroundings) -> Option<Bucket> {
         expiries: rules.iter().filter_map(expiry).collect(),
         is_deletable: is_on(values, "force_destroy") == Some(true)
             && prevents_destroy(resource) == Some(false),
-        place: place.clone(),
+        location: source_location.clone(),
     })
 }
 
@@ -180,8 +182,10 @@ fn expiry(rule: &Value) -> Option<Expiry> {
         .get("expiration.days")
         .or(rule.get("condition.age").filter(|_| is("action.type", "Delete")))
         .or(rule.get("actions.base_blob.delete_after_days_since_modification_greater_than"))?;
-    let days =
-        Placed { value: days.parsed().filter(|days| *days > 0)?, place: days.place.as_deref()?.clone() };
+    let days = Located {
+        value: days.parsed().filter(|days| *days > 0)?,
+        location: days.location.as_deref()?.clone(),
+    };
     let conditions = ["filter", "filters", "condition"].map(|block| rule.all(block)).concat();
     let mut keys = conditions.iter().filter_map(Value::entries).flat_map(|entries| entries.keys());
     let is_modelled = rule.get("tags").is_none()
@@ -206,7 +210,7 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
     let (seal, leaves_region, has_other_protection, grace_days) = match resource.kind.as_str() {
         "aws_kms_key" => {
             for alias in around.attached(resource, "aws_kms_alias") {
-                if alias.any_doubt().is_none() {
+                if alias.any_uncertainty().is_none() {
                     names.extend(alias.text_at("name"));
                 }
                 addresses.extend(&alias.references);
@@ -230,7 +234,7 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
         }
         _ => return None,
     };
-    let words = format!("{} {names:?} {:?}", resource.address, values.text_at("description"));
+    let description = format!("{} {names:?} {:?}", resource.address, values.text_at("description"));
     let is_referred_to = addresses.into_iter().any(|address| around.given_to_seal.contains(&**address));
     let policies = around.attached(resource, "aws_kms_key_policy").into_iter().chain([values]);
     let is_denied = policies.filter_map(|holder| holder.get("policy")).any(|policy| denies_deletion(&policy));
@@ -243,10 +247,10 @@ fn key(resource: &Resource, around: &Surroundings, stack: &Stack) -> Option<KmsK
         is_deletion_denied: Uncertain::new(is_denied, guess),
         seal,
         address: resource.address.to_string(),
-        is_named_for_seal: words.to_lowercase().replace("sealed", "").contains("seal"),
+        is_named_for_seal: description.to_lowercase().replace("sealed", "").contains("seal"),
         names,
         is_referred_to,
-        place: resource.place.clone(),
+        location: resource.location.clone(),
         leaves_region,
         is_protected: match [prevents_destroy(resource), has_other_protection] {
             [Some(true), _] | [_, Some(true)] => Some(true),

@@ -5,7 +5,7 @@ use super::reader::{Reader, Trigger};
 use super::startable::{LACKS_BASH, needs_bash};
 use crate::Source;
 use crate::address::names_the_server;
-use crate::operation_notes::{BackupJob, Doubt, Schedule};
+use crate::operation_notes::{BackupJob, Schedule, Uncertainty};
 use crate::shell::{Shell, has_gap, is_complete, stem};
 use std::path::Path;
 
@@ -17,22 +17,22 @@ const PROGRAMS: &str = "sh bash cd test find rm ls cat cp mv echo touch chmod so
                         flock docker podman kubectl ssh python python3 pg_dump mysqldump tar rsync \
                         rclone restic borg aws gsutil scp curl wget systemctl if for true false exit";
 const COMMENTED_OUT: Schedule =
-    Schedule::Never { why: "its line is commented out", advice: "Find out why, and turn it on again." };
+    Schedule::Never { reason: "its line is commented out", advice: "Find out why, and turn it on again." };
 const CUT: Schedule = Schedule::Never {
-    why: "cron cuts its command at the first `%`",
+    reason: "cron cuts its command at the first `%`",
     advice: "Write `\\%` for each `%`, or move the command into a script.",
 };
 const NO_USER: Schedule = Schedule::Never {
-    why: "cron takes the first word of its command for the user",
+    reason: "cron takes the first word of its command for the user",
     advice: "Put the name of a user between the schedule and the command.",
 };
 
 const BAD_FIELD: Schedule = Schedule::Never {
-    why: "Debian's cron refuses a schedule in this file, and then ignores all of it",
+    reason: "Debian's cron refuses a schedule in this file, and then ignores all of it",
     advice: "Write steps like `*/6`, `*` for `?`, and names with three letters. `crontab -n` checks that.",
 };
 
-struct Entry<'t> {
+struct CronEntry<'t> {
     is_refused: bool,
     /// `None` for `@reboot`.
     calendar: Option<Calendar>,
@@ -46,17 +46,21 @@ pub(super) fn read(source: &Source, path: &Path, reader: &mut Reader) {
     let is_skipped = (path != source.file || folder != "cron.d")
         && folder.starts_with("cron.")
         && stem(path).contains('.');
-    let doubt = if is_skipped {
+    let uncertainty = if is_skipped {
         Some("the cron of Debian and Ubuntu skips a file with a dot in its name")
     } else {
         None
     };
-    reader.doubting(doubt, |reader| match folder.strip_prefix("cron.") {
+    reader.doubting(uncertainty, |reader| match folder.strip_prefix("cron.") {
         Some(period @ ("hourly" | "daily" | "weekly" | "monthly")) => {
             let mut run = reader.machine.clone();
             run.run(source);
             run.scripts.extend([source.file.clone()]);
-            reader.record(&run, Trigger::Scheduled(cron_schedule(&format!("@{period}"))), &source.place(1));
+            reader.record(
+                &run,
+                Trigger::Scheduled(cron_schedule(&format!("@{period}"))),
+                &source.location(1),
+            );
         }
         _ if is_table(source, path) => reader
             .doubting(unfinished(source, path).or(unparsed(source)), |reader| table(source, path, reader)),
@@ -64,7 +68,7 @@ pub(super) fn read(source: &Source, path: &Path, reader: &mut Reader) {
     });
 }
 
-fn unfinished(source: &Source, path: &Path) -> Doubt {
+fn unfinished(source: &Source, path: &Path) -> Uncertainty {
     let last = source.text.rsplit('\n').next()?.trim();
     if last.is_empty() || last.starts_with(['#', '{']) || path.starts_with(BUSYBOX_FOLDER) {
         return None;
@@ -72,7 +76,7 @@ fn unfinished(source: &Source, path: &Path) -> Doubt {
     Some("the cron of Debian and Ubuntu ignores a file that does not end with a newline")
 }
 
-fn unparsed(source: &Source) -> Doubt {
+fn unparsed(source: &Source) -> Uncertainty {
     let is_entry =
         |line: &&str| line.starts_with(|first: char| first.is_ascii_digit() || "*@".contains(first));
     let mut lines = source.text.lines().map(str::trim).filter(is_entry);
@@ -114,8 +118,8 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
     let is_ignored = cuts && lines.clone().filter_map(|(_, line)| entry(line)).any(|entry| entry.is_refused);
     for (number, line) in lines.filter(|(_, line)| line.contains(['*', '@'])).take(ENTRIES_MAX) {
         let Some(entry) = entry(line.trim_start_matches('#')) else { continue };
-        let place = source.place(number);
-        let run = |command: &str| follow(&machine, &Source::implied(&place, command.replace("\\%", "%")));
+        let location = source.location(number);
+        let run = |command: &str| follow(&machine, &Source::implied(&location, command.replace("\\%", "%")));
         let replaced = if has_successor && line.starts_with('#') {
             Some("another line may have taken its place")
         } else {
@@ -129,7 +133,7 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
             .or(is_ignored.then_some(BAD_FIELD))
         {
             reader.doubting(replaced, |reader| {
-                reader.record(&run(entry.command), Trigger::Scheduled(never), &place)
+                reader.record(&run(entry.command), Trigger::Scheduled(never), &location)
             });
             continue;
         }
@@ -139,16 +143,19 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         let trigger =
             entry.calendar.map_or(Trigger::Once, |times| Trigger::Scheduled(calendar::schedule(&[times])));
         let has_bash = source.text.lines().any(|line| line.starts_with("SHELL") && line.contains("bash"));
-        let doubt = if cuts && !has_bash && !entry.command.contains("bash") && needs_bash(entry.command) {
+        let uncertainty = if cuts && !has_bash && !entry.command.contains("bash") && needs_bash(entry.command)
+        {
             Some(LACKS_BASH)
         } else {
             None
         };
-        reader.doubting(doubt, |reader| reader.record(&run(kept.unwrap_or(entry.command)), trigger, &place));
+        reader.doubting(uncertainty, |reader| {
+            reader.record(&run(kept.unwrap_or(entry.command)), trigger, &location)
+        });
         let jobs = first_job..reader.operations.notes.backups.len();
         running.extend(jobs.filter_map(|job| Some((job, entry.calendar?))).take(8));
         if kept.is_some() {
-            reader.record(&run(entry.command), Trigger::Scheduled(CUT), &place);
+            reader.record(&run(entry.command), Trigger::Scheduled(CUT), &location);
         }
     }
     join(&running, &mut reader.operations.notes.backups);
@@ -164,11 +171,12 @@ fn follow<'m>(machine: &Shell<'m>, command: &Source) -> Shell<'m> {
 
 /// Lines that make the same backup, as on weekdays and at weekends, are one schedule.
 fn join(running: &[(usize, Calendar)], jobs: &mut [BackupJob]) {
-    for (own, _) in running {
-        let is_same =
-            |other: &BackupJob| other.subject == jobs[*own].subject && other.doubt == jobs[*own].doubt;
+    for (running_job, _) in running {
+        let is_same = |other: &BackupJob| {
+            other.subject == jobs[*running_job].subject && other.uncertainty == jobs[*running_job].uncertainty
+        };
         let same = running.iter().filter(|(other, _)| is_same(&jobs[*other])).map(|(_, calendar)| *calendar);
-        jobs[*own].schedule.value = calendar::schedule(&same.collect::<Vec<_>>());
+        jobs[*running_job].schedule.value = calendar::schedule(&same.collect::<Vec<_>>());
     }
 }
 
@@ -177,7 +185,7 @@ fn first_word(text: &str) -> (&str, &str) {
     (word, rest.trim_start())
 }
 
-fn entry(line: &str) -> Option<Entry<'_>> {
+fn entry(line: &str) -> Option<CronEntry<'_>> {
     let line = line.trim_start();
     let rest = (0..if line.starts_with('@') { 1 } else { 5 }).fold(line, |rest, _| first_word(rest).1);
     let fields = line[..line.len() - rest.len()].trim();
@@ -197,7 +205,7 @@ fn entry(line: &str) -> Option<Entry<'_>> {
             || matches!(part, "?" | "@minutely" | "@quarterly")
             || part.to_lowercase().ends_with("day")
     };
-    Some(Entry {
+    Some(CronEntry {
         is_refused: fields.split([' ', '\t', ',']).any(is_foreign),
         calendar,
         has_user,

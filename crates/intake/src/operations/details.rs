@@ -1,14 +1,14 @@
 //! Turns the notes into the details that rules read, now that the facts are settled.
 
 use super::facts::jobs_for_store;
-use super::setting::Setting;
+use super::setting::ClusterSetting;
 use super::{aging, autopilot};
 use crate::shell::has_gap;
-use crate::{AuditDevice, Backup, Fact, FactName, Facts, Operations, Placed, Tree, guess_about};
+use crate::{AuditDevice, Backup, Fact, FactName, Facts, Located, Operations, Tree, guess_about};
 use vaultquake_rules::Uncertain;
 use vaultquake_rules::details::{BackupJob, Property, Schedule};
 
-pub(crate) fn add_details(facts: &Facts, operations: &mut Operations, setting: &Setting, tree: &Tree) {
+pub(crate) fn add_details(facts: &Facts, operations: &mut Operations, setting: &ClusterSetting, tree: &Tree) {
     add_jobs(facts, operations, setting);
     operations.details.backup.login_end = aging::backup_login(operations, tree);
     operations.details.membership = autopilot::membership(operations);
@@ -17,8 +17,8 @@ pub(crate) fn add_details(facts: &Facts, operations: &mut Operations, setting: &
     details.options = Uncertain::new(setting.options.clone(), guess.as_deref());
     details.restarts_clients.clone_from(&operations.restarts_clients);
     let unit = notes.server_units.iter().find(|unit| {
-        unit.doubt.is_none()
-            && !matches!(&facts.restarts, Fact::Read(_, place) if *place != unit.restarts.place)
+        unit.uncertainty.is_none()
+            && !matches!(&facts.restarts, Fact::Read(_, place) if *place != unit.restarts.location)
     });
     details.server_start_limit = unit.and_then(|unit| unit.start_limit.clone());
     details.has_unknown_audit_folder = facts.audit.value().into_iter().flatten().any(|device| {
@@ -28,14 +28,14 @@ matches!(&device.value, AuditDevice::File(folder) if folder.is_relative() || has
     details
         .saw(Property::UntidiedCertificates, notes.access.storing_pki_role.clone().filter(|_| !is_tidied()));
     let mut database = notes.database.clone();
-    if let Some(Placed { value: false, place }) = operations.synchronous_commit.clone() {
-        database.turned_off.push(Placed { value: "synchronous_commit", place });
+    if let Some(Located { value: false, location }) = operations.synchronous_commit.clone() {
+        database.turned_off.push(Located { value: "synchronous_commit", location });
     }
     details.database =
         Uncertain::new(database, notes.is_database_guessed.then_some("the servers use this database"));
 }
 
-fn add_jobs(facts: &Facts, operations: &mut Operations, setting: &Setting) {
+fn add_jobs(facts: &Facts, operations: &mut Operations, setting: &ClusterSetting) {
     let all = jobs_for_store(operations, setting);
     let running = running_jobs(operations, setting);
     let backup = &mut operations.details.backup;
@@ -46,7 +46,7 @@ fn add_jobs(facts: &Facts, operations: &mut Operations, setting: &Setting) {
     backup.jobs = running
         .into_iter()
         .map(|job| {
-            let of_job = if job.doubt.is_some() && !facts.backup.is_known() {
+            let of_job = if job.uncertainty.is_some() && !facts.backup.is_known() {
                 Some("this job backs the store up")
             } else {
                 None
@@ -60,11 +60,11 @@ fn is_stopped(job: &BackupJob) -> bool {
     matches!(job.schedule.value, Schedule::Never { .. })
 }
 
-pub(super) fn running_jobs(operations: &Operations, setting: &Setting) -> Vec<BackupJob> {
+pub(super) fn running_jobs(operations: &Operations, setting: &ClusterSetting) -> Vec<BackupJob> {
     let mut jobs = jobs_for_store(operations, setting);
     jobs.retain(|job| !is_stopped(job));
     // One job can be read by several ways.
-    jobs.sort_by_key(|job| (job.schedule.place.clone(), job.doubt.is_some()));
-    jobs.dedup_by_key(|job| job.schedule.place.clone());
+    jobs.sort_by_key(|job| (job.schedule.location.clone(), job.uncertainty.is_some()));
+    jobs.dedup_by_key(|job| job.schedule.location.clone());
     jobs
 }

@@ -11,7 +11,7 @@ use crate::address::names_the_server;
 use crate::operation_notes::{BackupJob, Schedule, Subject};
 use crate::shell::{Command, Shell, UNKNOWN, Unset, has_gap};
 use crate::yaml_tree::Node;
-use crate::{FileRole, Operations, Place, Placed, Source, release};
+use crate::{FileRole, Located, Operations, Source, SourceLocation, release};
 use std::path::Path;
 
 /// A CronJob, a Job or a workload that refers to the cluster.
@@ -25,7 +25,7 @@ pub(crate) fn read_document(object: &Node, operations: &mut Operations) -> Optio
 pub(super) fn read_loose(document: &Node, reader: &mut Reader) {
     role(document, reader);
     if document.get("kind").is_some() {
-        if names_the_server(&document.words()) {
+        if names_the_server(&document.plain_text()) {
             reader.doubting(Some("nothing shows that it is applied for this cluster"), |reader| {
                 workload(document, reader)
             });
@@ -55,15 +55,16 @@ fn workload(object: &Node, reader: &mut Reader) {
         }
         None => Trigger::Supervised,
     };
-    let place = object.place_of(if object.is_on("spec.suspend") { "spec.suspend" } else { "spec.schedule" });
+    let location =
+        object.location_of(if object.is_on("spec.suspend") { "spec.suspend" } else { "spec.schedule" });
     let first_job = reader.operations.notes.backups.len();
     let mut commands = Vec::new();
-    for own in pod.list("initContainers") {
-        let is_once = trigger == Trigger::Supervised && own.text("restartPolicy").is_none();
-        commands.extend(container(own, if is_once { Trigger::Once } else { trigger }, &place, reader));
+    for spec in pod.list("initContainers") {
+        let is_once = trigger == Trigger::Supervised && spec.text("restartPolicy").is_none();
+        commands.extend(container(spec, if is_once { Trigger::Once } else { trigger }, &location, reader));
     }
-    for own in pod.list("containers") {
-        commands.extend(container(own, trigger, &place, reader));
+    for spec in pod.list("containers") {
+        commands.extend(container(spec, trigger, &location, reader));
     }
     // Another container may pass the file on.
     let has_several = pod.list("initContainers").len() + pod.list("containers").len() > 1;
@@ -76,7 +77,7 @@ fn workload(object: &Node, reader: &mut Reader) {
             && let Some(whole) =
                 commands.iter().find_map(|command| backup::job(command, &commands, job.schedule.clone()))
         {
-            *job = BackupJob { doubt: job.doubt, is_in_container: true, ..whole };
+            *job = BackupJob { uncertainty: job.uncertainty, is_in_container: true, ..whole };
         }
         job.file.take_if(|_| has_several);
         let may_send =
@@ -85,7 +86,8 @@ fn workload(object: &Node, reader: &mut Reader) {
         job.never_sent.take_if(|_| may_send);
         job.flaws.no_deadline = can_hang(object, pod);
         if job.file.as_ref().is_some_and(|file| !is_kept(&file.value, pod)) {
-            job.doubt = Some("the job writes to no lasting volume, and no command was seen to copy the file");
+            job.uncertainty =
+                Some("the job writes to no lasting volume, and no command was seen to copy the file");
         }
     }
     let is_opaque = pod
@@ -97,14 +99,14 @@ fn workload(object: &Node, reader: &mut Reader) {
         && is_opaque
         && object.text("metadata.name").is_some_and(is_named_like_one)
     {
-        reader.add_backup(BackupJob::new(Subject::Named, Placed { value, place }, Some(ONLY_NAMED)));
+        reader.add_backup(BackupJob::new(Subject::Named, Located { value, location }, Some(ONLY_NAMED)));
     }
 }
 
-fn can_hang(job: &Node, pod: &Node) -> Option<Place> {
+fn can_hang(job: &Node, pod: &Node) -> Option<SourceLocation> {
     let deadline = job.at("spec.jobTemplate.spec.activeDeadlineSeconds").or(pod.get("activeDeadlineSeconds"));
     if job.text("spec.concurrencyPolicy")? == "Forbid" && deadline.is_none() {
-        Some(job.place_of("spec.concurrencyPolicy"))
+        Some(job.location_of("spec.concurrencyPolicy"))
     } else {
         None
     }
@@ -123,7 +125,7 @@ fn is_kept(file: &Path, pod: &Node) -> bool {
     mounts.any(|mount| volume(mount, pod).is_some_and(|volume| volume.get("emptyDir").is_none()))
 }
 
-fn container(node: &Node, trigger: Trigger, place: &Place, reader: &mut Reader) -> Vec<Command> {
+fn container(node: &Node, trigger: Trigger, location: &SourceLocation, reader: &mut Reader) -> Vec<Command> {
     let mut machine = reader.machine.clone();
     if node.get("envFrom").is_some() {
         machine.variables.unset = Unset::Unknown;
@@ -136,18 +138,19 @@ fn container(node: &Node, trigger: Trigger, place: &Place, reader: &mut Reader) 
     let image = node.text("image").unwrap_or_default();
     if let Some(hook) = node.at("lifecycle.postStart.exec.command") {
         let trigger = if release::of_image(image).is_some() { Trigger::WithServer } else { Trigger::Once };
-        reader.record(&started(machine.clone(), hook.items().iter()), trigger, &hook.place);
+        reader.record(&started(machine.clone(), hook.items().iter()), trigger, &hook.location);
     }
     let run = started(machine, node.list("command").iter().chain(node.list("args")));
-    let place = if matches!(trigger, Trigger::Scheduled(_)) { place } else { &node.place };
-    reader.record_container(&run, image, trigger, place);
+    let location = if matches!(trigger, Trigger::Scheduled(_)) { location } else { &node.location };
+    reader.record_container(&run, image, trigger, location);
     run.commands
 }
 
 fn started<'m, 'n>(mut machine: Shell<'m>, command: impl Iterator<Item = &'n Node>) -> Shell<'m> {
     let sources: Vec<&Source> = command.filter_map(Node::as_source).collect();
     if let Some(last) = sources.last() {
-        machine.start(&sources.iter().map(|source| source.text.clone()).collect::<Vec<_>>(), &last.place(1));
+        machine
+            .start(&sources.iter().map(|source| source.text.clone()).collect::<Vec<_>>(), &last.location(1));
     }
     machine
 }
@@ -165,7 +168,11 @@ fn workflow(document: &Node, reader: &mut Reader) {
             }
             let first_job = reader.operations.notes.backups.len();
             reader.doubting(Some("nothing shows which cluster the workflow reaches"), |reader| {
-                reader.record(&run, Trigger::Scheduled(calendar::schedule(&calendars)), &schedules[0].place);
+                reader.record(
+                    &run,
+                    Trigger::Scheduled(calendar::schedule(&calendars)),
+                    &schedules[0].location,
+                );
             });
             // An action may pass the file on.
             reader.operations.notes.backups[first_job..]
@@ -185,7 +192,7 @@ fn tasks(key: &str, node: &Node, reader: &mut Reader) {
                 node.text("special_time").map_or_else(|| fields.join(" "), |word| format!("@{word}"));
             let mark = if node.is_on("disabled") || node.text("state") == Some("absent") { "#" } else { "" };
             let line = format!("{mark}{schedule} root {}", node.text("job").unwrap_or_default());
-            crontab::read(&Source::implied(&node.place, line), Path::new("crontab"), reader);
+            crontab::read(&Source::implied(&node.location, line), Path::new("crontab"), reader);
         }
         ("content", Some(text)) => {
             crontab::read(text, &text.file, reader);
@@ -194,7 +201,7 @@ fn tasks(key: &str, node: &Node, reader: &mut Reader) {
         ("shell" | "command" | "cmd" | "runcmd" | "script", Some(script)) => {
             let mut run = reader.machine.clone();
             run.run(script);
-            reader.record(&run, Trigger::ByHand, &node.place);
+            reader.record(&run, Trigger::ByHand, &node.location);
         }
         _ => {
             node.entries().iter().for_each(|(key, child)| tasks(key, child, reader));
@@ -217,7 +224,7 @@ fn snapshot_agent(document: &Node, reader: &mut Reader) {
         if let Some(node) = interval
             && let Some(interval) = node.as_text().and_then(duration)
         {
-            let schedule = Placed { value: Schedule::Every(interval), place: node.place.clone() };
+            let schedule = Located { value: Schedule::Every(interval), location: node.location.clone() };
             reader.add_backup(BackupJob::new(Subject::Storage(storage), schedule, None));
         }
     }
@@ -225,7 +232,7 @@ fn snapshot_agent(document: &Node, reader: &mut Reader) {
 
 /// The body of a request that writes a role. Without a name in it, the file has the role's.
 fn role(document: &Node, reader: &mut Reader) {
-    let file = &document.place.file;
+    let file = &document.location.file;
     let has_own = ["secret_id_ttl", "secret_id_num_uses", "bind_secret_id"]
         .iter()
         .any(|key| document.get(key).is_some());
@@ -237,7 +244,8 @@ fn role(document: &Node, reader: &mut Reader) {
         && is_role
         && document.get("secret_id").is_none()
     {
-        let taken_for = add_role(name, |key| document.text(key), document.place.clone(), reader.operations);
+        let taken_for =
+            add_role(name, |key| document.text(key), document.location.clone(), reader.operations);
         reader.take(file, taken_for);
     }
 }

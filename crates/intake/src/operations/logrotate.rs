@@ -1,6 +1,6 @@
 //! Reads the files of logrotate, and works out what a rotation does to the audit file and to the server.
 
-use super::orders::{self, Outcome};
+use super::orders::{self, OrderOutcome};
 use super::reader::Reader;
 use crate::address::names_the_server;
 use crate::server::Node;
@@ -8,7 +8,7 @@ use crate::shell::{UNKNOWN, file_name, has_gap, split, stem};
 use crate::upkeep::{RotationStanza, UnitControl};
 use crate::{Deployment, FileRole, Rotation, RotationEffect, Source};
 use vaultquake_model::{LogRotation, fits_glob};
-use vaultquake_rules::details::{AuditRotation, Property, Sighting};
+use vaultquake_rules::details::{AuditRotation, Observation, Property};
 
 const SCRIPTS_BEFORE: [&str; 3] = ["firstaction", "prerotate", "preremove"];
 const SCRIPTS_AFTER: [&str; 2] = ["postrotate", "lastaction"];
@@ -67,29 +67,29 @@ fn parse(source: &Source, reader: &Reader) -> Option<Vec<RotationStanza>> {
             options: global.clone(),
             before: Vec::new(),
             after: Vec::new(),
-            doubt: reader.doubt,
+            uncertainty: reader.uncertainty,
             refused: None,
-            place: source.place(number),
+            location: source.location(number),
         };
         loop {
             let orders = match lines.next()? {
                 (_, "}") => break,
                 (_, line) if SCRIPTS_BEFORE.contains(&line) => &mut stanza.before,
                 (number, line) if SCRIPTS_AFTER.contains(&line) => {
-                    stanza.place = source.place(number + 1);
+                    stanza.location = source.location(number + 1);
                     &mut stanza.after
                 }
                 (number, line) => {
                     match words(line) {
-                        _ if is_refused(line) => stanza.refused = Some(source.place(number)),
+                        _ if is_refused(line) => stanza.refused = Some(source.location(number)),
                         words if is_option(words.first()?) => stanza.options.push(words),
-                        _ => stanza.doubt = Some("one of its options is not understood"),
+                        _ => stanza.uncertainty = Some("one of its options is not understood"),
                     }
                     continue;
                 }
             };
             let script = lines.by_ref().map(|(_, line)| line).take_while(|line| *line != "endscript");
-            let script = Source::implied(&stanza.place, script.collect::<Vec<_>>().join("\n"));
+            let script = Source::implied(&stanza.location, script.collect::<Vec<_>>().join("\n"));
             orders.extend(orders::of_script(&script, &reader.machine));
         }
         stanzas.push(stanza);
@@ -119,7 +119,7 @@ impl RotationStanza {
                 );
             }
             let is_near =
-                names_the_server(pattern) || has_gap(pattern) && names_the_server(stem(&self.place.file));
+                names_the_server(pattern) || has_gap(pattern) && names_the_server(stem(&self.location.file));
             if !is_near || file_name(pattern).contains("audit") { Some(is_near) } else { None }
         };
         let pairs = self
@@ -149,12 +149,12 @@ impl RotationStanza {
         })
     }
 
-    fn effect(&self, outcome: Outcome) -> RotationEffect {
+    fn effect(&self, outcome: OrderOutcome) -> RotationEffect {
         RotationEffect::Other(match outcome {
-            Outcome::StaysDown => LogRotation::Stop,
-            Outcome::Restarts => return RotationEffect::Restarts,
+            OrderOutcome::StaysDown => LogRotation::Stop,
+            OrderOutcome::Restarts => return RotationEffect::Restarts,
             _ if self.has("copytruncate") => LogRotation::CopyTruncate,
-            Outcome::Reloads => return RotationEffect::Reopens,
+            OrderOutcome::Reloads => return RotationEffect::Reopens,
             _ if self.removes_open_file() => LogRotation::Compress,
             _ => LogRotation::Rename,
         })
@@ -185,7 +185,8 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         .stanzas
         .iter()
         .map(|stanza| {
-            orders::outcome(&stanza.before, deployment, node).filter(|before| *before == Outcome::Nothing)?;
+            orders::outcome(&stanza.before, deployment, node)
+                .filter(|before| *before == OrderOutcome::Nothing)?;
             orders::outcome(&stanza.after, deployment, node)
         })
         .collect();
@@ -195,34 +196,34 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         let is_of_audit = covers != Some(false);
         let may_end_server = match outcome {
             None => stanza.patterns.iter().any(|pattern| names_the_server(pattern)),
-            Some(outcome) => matches!(outcome, Outcome::Restarts | Outcome::StaysDown),
+            Some(outcome) => matches!(outcome, OrderOutcome::Restarts | OrderOutcome::StaysDown),
         };
         if !is_of_audit && !may_end_server {
             continue;
         }
-        if stanza.doubt.is_none()
+        if stanza.uncertainty.is_none()
             && let Some(refused) = &stanza.refused
         {
-            let sighting = Sighting::new(Property::RefusedRotation, refused);
+            let sighting = Observation::new(Property::RefusedRotation, refused);
             let guess = if covers.is_none() || audit_files == [UNKNOWN] {
                 Some("this stanza is that of the audit file")
             } else {
                 None
             };
             if is_of_audit {
-                deployment.operations.details.sightings.push(sighting.doubted(guess));
+                deployment.operations.details.observations.push(sighting.doubted(guess));
             }
             deployment.take(&refused.file, FileRole::LogRotation);
             continue;
         }
         let effect = outcome.map(|outcome| stanza.effect(outcome));
-        let doubt = stanza.doubt.or(match effect {
+        let uncertainty = stanza.uncertainty.or(match effect {
             None => Some("the files do not show what its script does to the server"),
             Some(RotationEffect::Other(_)) if covers.is_none() && !may_end_server => {
                 Some("no file shows whether it is that of the audit file")
             }
             Some(RotationEffect::Other(LogRotation::Rename | LogRotation::Compress)) => {
-                if outcomes.contains(&Some(Outcome::Reloads)) {
+                if outcomes.contains(&Some(OrderOutcome::Reloads)) {
                     Some("only the rotation of another file signals the server")
                 } else {
                     None
@@ -237,29 +238,29 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
                 }
             }
         });
-        let place = stanza.place.clone();
-        if let Some(doubt) = doubt {
+        let location = stanza.location.clone();
+        if let Some(uncertainty) = uncertainty {
             let reason = format!(
-                "no drill follows the log rotation in line {}, because {doubt}; try it on one \
+                "no drill follows the log rotation in line {}, because {uncertainty}; try it on one \
                  standby, and list this file under `reviewed`",
-                place.line
+                location.line
             );
-            deployment.leave(&place.file, &reason);
+            deployment.leave(&location.file, &reason);
         } else if let Some(effect) = effect {
-            deployment.take(&place.file, FileRole::LogRotation);
-            let lacks_reload = outcome == Some(Outcome::CannotReload);
-            rotations.push((Rotation { effect, per_month: stanza.per_month(), place }, lacks_reload));
+            deployment.take(&location.file, FileRole::LogRotation);
+            let lacks_reload = outcome == Some(OrderOutcome::CannotReload);
+            rotations.push((Rotation { effect, per_month: stanza.per_month(), location }, lacks_reload));
         }
     }
     rotations.sort_by_key(|(rotation, _)| std::cmp::Reverse(rotation.effect));
     let drilled = rotations.first().map(|(rotation, _)| rotation.clone());
-    for (Rotation { effect, place, .. }, lacks_reload) in rotations {
+    for (Rotation { effect, location, .. }, lacks_reload) in rotations {
         let is_drilled = drilled.as_ref().is_some_and(|drilled| drilled.effect == effect);
         deployment.operations.details.rotations.push(AuditRotation {
             effect,
             lacks_reload,
             is_drilled,
-            place,
+            location,
         });
     }
     if drilled.is_some() && upkeep.units.is_empty() {

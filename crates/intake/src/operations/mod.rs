@@ -45,7 +45,7 @@ pub(crate) use facts::{facts, facts_of};
 pub(crate) use reader::{Trigger, read_container};
 pub(crate) use resources::read_resources;
 pub(crate) use safeguards::add_safeguards;
-pub(crate) use setting::Setting;
+pub(crate) use setting::ClusterSetting;
 pub(crate) use texts::read_all;
 pub(crate) use unit::{Mode, commands_of_units, mode};
 
@@ -56,7 +56,7 @@ pub(crate) fn add_upkeep(
     tree: &crate::Tree,
 ) {
     logrotate::complete(deployment, &nodes[0]);
-    let places = certbot::without_reload(deployment, &nodes[0], tree).into_iter().flatten();
-    deployment.operations.details.saw(vaultquake_rules::details::Property::RenewalWithoutReload, places);
+    let locations = certbot::without_reload(deployment, &nodes[0], tree).into_iter().flatten();
+    deployment.operations.details.saw(vaultquake_rules::details::Property::RenewalWithoutReload, locations);
     seal_token::complete(deployment, nodes, tree);
 }

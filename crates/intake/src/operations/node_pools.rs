@@ -13,18 +13,18 @@ const OF_MACHINE: &str =
 /// Of several pools, each may hold only a part of the servers.
 pub(super) fn read(stack: &Stack, Operations { notes, details, .. }: &mut Operations) {
     let is_own = |pool: &&Resource| POOLS.contains(&&*pool.kind) && names_the_server(&pool.name);
-    let [Resource { values, place, .. }] = stack.resources.iter().filter(is_own).collect::<Vec<_>>()[..]
+    let [Resource { values, location, .. }] = stack.resources.iter().filter(is_own).collect::<Vec<_>>()[..]
     else {
         return;
     };
     let sightings = platform::of_arguments(&MACHINES, values, OF_MACHINE).into_iter().flatten();
     details
-        .sightings
+        .observations
         .extend(sightings.map(|sighting| sighting.doubted(Some("the servers run in this node pool"))));
     let zones = ["node_locations", "zones", "subnet_ids"].map(|path| values.all(path)).concat();
     if let Ok(count @ 1..) = u8::try_from(zones.len())
         && !zones.iter().any(Value::is_unknown)
     {
-        notes.pool_zones = Fact::guessed(count, format!("the node pool at {place} has so many"));
+        notes.pool_zones = Fact::guessed(count, format!("the node pool at {location} has so many"));
     }
 }

@@ -1,9 +1,9 @@
 //! Lines of the form `key = value`, as PostgreSQL and Patroni write them.
 
-use crate::{Placed, Source};
+use crate::{Located, Source};
 
 /// In the order of the text.
-pub(super) struct Options<'s>(pub Vec<(&'s str, Placed<&'s str>)>);
+pub(super) struct Options<'s>(pub Vec<(&'s str, Located<&'s str>)>);
 
 impl<'s> Options<'s> {
     pub fn from_source(source: &'s Source) -> Self {
@@ -17,17 +17,17 @@ impl<'s> Options<'s> {
                 None => rest.split('#').next()?.trim().trim_end_matches(','),
             };
             let is_key = !key.is_empty() && key.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
-            if is_key { Some((key, Placed { value, place: source.place(index + 1) })) } else { None }
+            if is_key { Some((key, Located { value, location: source.location(index + 1) })) } else { None }
         };
         Self(source.text.lines().enumerate().filter_map(read).collect())
     }
 
     /// Of several the last counts.
-    pub fn get(&self, key: &str) -> Option<&Placed<&'s str>> {
+    pub fn get(&self, key: &str) -> Option<&Located<&'s str>> {
         self.all(key).last()
     }
 
-    pub fn all(&self, key: &str) -> impl Iterator<Item = &Placed<&'s str>> {
+    pub fn all(&self, key: &str) -> impl Iterator<Item = &Located<&'s str>> {
         self.0.iter().filter(move |(name, _)| *name == key).map(|(_, value)| value)
     }
 

@@ -3,7 +3,7 @@
 
 use super::unit::Unit;
 use crate::address::names_the_server;
-use crate::operation_notes::Doubt;
+use crate::operation_notes::Uncertainty;
 use crate::server::Node;
 use crate::shell::{Certainty, Command, OUTPUT, Shell, file_name, has_gap, operands, option};
 use crate::upkeep::{Order, Recipient, UnitControl, Verb};
@@ -15,7 +15,7 @@ const HARMLESS: [&str; 7] = ["cat", "date", "logger", "pgrep", "pidof", "set", "
 const MAIN_PID: &str = "MAINPID";
 
 #[derive(Clone, Copy, PartialEq)]
-pub(super) enum Outcome {
+pub(super) enum OrderOutcome {
     Nothing,
     /// The unit was asked to reload, and has no command for that.
     CannotReload,
@@ -35,12 +35,12 @@ pub(super) fn of_script(script: &Source, machine: &Shell) -> Vec<Order> {
 }
 
 /// `None` for a drop-in that leaves the reload to a unit which is not among the files.
-pub(super) fn of_unit(unit: &Unit, machine: &Shell, doubt: Doubt) -> Option<UnitControl> {
+pub(super) fn of_unit(unit: &Unit, machine: &Shell, uncertainty: Uncertainty) -> Option<UnitControl> {
     let mut reload = Vec::new();
     for line in unit.all("Service.ExecReload") {
         let text = line.value.trim_start_matches(['-', '+', '!']);
         reload.extend(of_script(
-            &Source::implied(&line.place, format!("{MAIN_PID}={MAIN_PID}\n{text}")),
+            &Source::implied(&line.location, format!("{MAIN_PID}={MAIN_PID}\n{text}")),
             machine,
         ));
     }
@@ -56,7 +56,7 @@ pub(super) fn of_unit(unit: &Unit, machine: &Shell, doubt: Doubt) -> Option<Unit
         user: unit.text("Service.User").unwrap_or_default().to_owned(),
         restart: unit.text("Service.Restart").unwrap_or(if unit.is_drop_in { "" } else { "no" }).to_owned(),
         reload,
-        is_doubted: doubt.is_some(),
+        is_doubted: uncertainty.is_some(),
     })
 }
 
@@ -118,7 +118,7 @@ fn printed_process(command: &Command) -> Option<Recipient> {
 }
 
 /// `None` if the files do not decide it.
-pub(super) fn outcome(orders: &[Order], deployment: &Deployment, node: &Node) -> Option<Outcome> {
+pub(super) fn outcome(orders: &[Order], deployment: &Deployment, node: &Node) -> Option<OrderOutcome> {
     let product = deployment.facts.product.value().copied();
     let under = |unit| Receiver { unit, product, pid_file: node.option("pid_file") }.follow(orders);
     let units = &deployment.operations.upkeep.units;
@@ -133,7 +133,7 @@ struct Receiver<'u> {
 }
 
 impl Receiver<'_> {
-    fn follow(&self, orders: &[Order]) -> Option<Outcome> {
+    fn follow(&self, orders: &[Order]) -> Option<OrderOutcome> {
         let mut outcomes = Vec::new();
         for order in orders {
             let Order::Known(verb, recipient) = order else { return None };
@@ -142,13 +142,13 @@ impl Receiver<'_> {
             }
         }
         outcomes.dedup();
-        if outcomes.len() <= 1 { Some(outcomes.pop().unwrap_or(Outcome::Nothing)) } else { None }
+        if outcomes.len() <= 1 { Some(outcomes.pop().unwrap_or(OrderOutcome::Nothing)) } else { None }
     }
 
     /// `None` if it may be another name of the server.
     fn is_meant(&self, recipient: &Recipient) -> Option<bool> {
         let unit = self.unit.and_then(|unit| unit.name.strip_suffix(".service"));
-        let (name, own) = match recipient {
+        let (name, recipient_process) = match recipient {
             Recipient::MainProcess => return Some(true),
             Recipient::Unit(name) => (name, unit.or(self.product.map(Product::name))?),
             Recipient::Program(name) => (name, if self.product? == Product::Vault { "vault" } else { "bao" }),
@@ -156,23 +156,23 @@ impl Receiver<'_> {
         };
         let is_other =
             !names_the_server(name) && !has_gap(name) && (unit.is_some() || name.contains("syslog"));
-        if name == own || is_other { Some(name == own) } else { None }
+        if name == recipient_process || is_other { Some(name == recipient_process) } else { None }
     }
 
-    fn obey(&self, verb: Verb) -> Option<Outcome> {
+    fn obey(&self, verb: Verb) -> Option<OrderOutcome> {
         match (verb, self.unit) {
-            (Verb::Hangup, _) | (Verb::Reload | Verb::ReloadOrRestart, None) => Some(Outcome::Reloads),
-            (Verb::Restart, _) => Some(Outcome::Restarts),
-            (Verb::Stop, _) => Some(Outcome::StaysDown),
+            (Verb::Hangup, _) | (Verb::Reload | Verb::ReloadOrRestart, None) => Some(OrderOutcome::Reloads),
+            (Verb::Restart, _) => Some(OrderOutcome::Restarts),
+            (Verb::Stop, _) => Some(OrderOutcome::StaysDown),
             (_, None | Some(UnitControl { is_doubted: true, .. })) => None,
             (Verb::Terminate, Some(unit)) => match &*unit.restart {
-                "always" | "on-success" => Some(Outcome::Restarts),
-                "no" | "on-failure" | "on-abnormal" | "on-abort" => Some(Outcome::StaysDown),
+                "always" | "on-success" => Some(OrderOutcome::Restarts),
+                "no" | "on-failure" | "on-abnormal" | "on-abort" => Some(OrderOutcome::StaysDown),
                 _ => None,
             },
             (Verb::Reload | Verb::ReloadOrRestart, Some(unit)) => match &unit.reload[..] {
-                [] if verb == Verb::Reload => Some(Outcome::CannotReload),
-                [] => Some(Outcome::Restarts),
+                [] if verb == Verb::Reload => Some(OrderOutcome::CannotReload),
+                [] => Some(OrderOutcome::Restarts),
                 [Order::Known(Verb::Hangup | Verb::Terminate, _)] => self.follow(&unit.reload),
                 _ => None,
             },

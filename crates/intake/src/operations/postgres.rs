@@ -4,7 +4,7 @@ use super::calendar;
 use super::options::Options;
 use super::reader::Reader;
 use crate::operation_notes::{BackupJob, Schedule, Subject};
-use crate::{FileRole, Placed, Source};
+use crate::{FileRole, Located, Source};
 
 const OWN_OPTIONS: [&str; 7] = [
     "synchronous_commit",
@@ -20,7 +20,9 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
     let operations = &mut *reader.operations;
     let is_named =
         source.file.file_name().is_some_and(|name| name.to_string_lossy().contains("postgresql.conf"));
-    if reader.doubt.is_some() || !is_named && !OWN_OPTIONS.iter().any(|option| source.text.contains(option)) {
+    if reader.uncertainty.is_some()
+        || !is_named && !OWN_OPTIONS.iter().any(|option| source.text.contains(option))
+    {
         return;
     }
     let options = Options::from_source(source);
@@ -31,10 +33,12 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
     match options.get("synchronous_commit") {
         Some(option) => {
             operations.synchronous_commit =
-                Some(Placed { value: !is_off(option.value), place: option.place.clone() });
+                Some(Located { value: !is_off(option.value), location: option.location.clone() });
         }
         None => {
-            _ = operations.synchronous_commit.get_or_insert(Placed { value: true, place: source.place(1) })
+            _ = operations
+                .synchronous_commit
+                .get_or_insert(Located { value: true, location: source.location(1) })
         }
     }
     for name in ["fsync", "full_page_writes"] {
@@ -43,12 +47,13 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
             .notes
             .database
             .turned_off
-            .extend(off.map(|it| Placed { value: name, place: it.place.clone() }));
+            .extend(off.map(|it| Located { value: name, location: it.location.clone() }));
     }
     if let Some((value, option)) =
         options.get("max_connections").and_then(|it| Some((it.value.parse().ok()?, it)))
     {
-        operations.notes.database.max_connections = Some(Placed { value, place: option.place.clone() });
+        operations.notes.database.max_connections =
+            Some(Located { value, location: option.location.clone() });
     }
     let does_work =
         |command: &str| !matches!(command, "" | ":" | "true" | "/bin/true" | "/usr/bin/true" | "cd .");
@@ -59,7 +64,7 @@ pub(super) fn read(source: &Source, reader: &mut Reader) {
         && let Some(timeout) = options.get("archive_timeout")
         && let Some(interval) = calendar::duration(timeout.value).filter(|interval| !interval.0.is_zero())
     {
-        let schedule = Placed { value: Schedule::Every(interval), place: timeout.place.clone() };
+        let schedule = Located { value: Schedule::Every(interval), location: timeout.location.clone() };
         operations.notes.backups.push(BackupJob::new(Subject::Storage("postgresql"), schedule, None));
     }
     reader.take(&source.file, FileRole::PostgresConfiguration);

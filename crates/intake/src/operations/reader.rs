@@ -4,9 +4,9 @@ use super::calendar::duration;
 use super::unseal::Unsealing;
 use super::{api_commands, backup, backup_file, unseal};
 use crate::address::names_the_server;
-use crate::operation_notes::{BackupJob, Doubt, Schedule, Subject, read_unless};
+use crate::operation_notes::{BackupJob, Schedule, Subject, Uncertainty, read_unless};
 use crate::shell::{Command, Shell, file_name};
-use crate::{Fact, FileRole, Operations, Place, Placed, TakenFile, Unsealer};
+use crate::{Fact, FileRole, Located, Operations, SourceLocation, TakenFile, Unsealer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use vaultquake_model::Span;
@@ -31,7 +31,7 @@ pub(super) struct Reader<'r> {
     pub machine: Shell<'r>,
     pub operations: &'r mut Operations,
     /// That of the text that is being read.
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
     pub taken: Vec<TakenFile>,
     /// The scripts that something runs.
     pub followed: BTreeSet<PathBuf>,
@@ -45,12 +45,12 @@ pub(super) struct Reader<'r> {
 pub(crate) fn read_container(
     run: &Shell,
     image: &str,
-    trigger: Placed<Trigger>,
-    doubt: Doubt,
+    trigger: Located<Trigger>,
+    uncertainty: Uncertainty,
     operations: &mut Operations,
 ) -> Vec<TakenFile> {
-    let mut reader = Reader { doubt, ..Reader::new(Shell::default(), operations) };
-    reader.record_container(run, image, trigger.value, &trigger.place);
+    let mut reader = Reader { uncertainty, ..Reader::new(Shell::default(), operations) };
+    reader.record_container(run, image, trigger.value, &trigger.location);
     reader.taken
 }
 
@@ -59,7 +59,7 @@ impl<'r> Reader<'r> {
         Self {
             machine,
             operations,
-            doubt: None,
+            uncertainty: None,
             taken: Vec::new(),
             followed: BTreeSet::new(),
             loose: BTreeSet::new(),
@@ -73,78 +73,88 @@ impl<'r> Reader<'r> {
         }
     }
 
-    pub fn doubting(&mut self, doubt: Doubt, read: impl FnOnce(&mut Self)) {
-        let outer = self.doubt;
-        self.doubt = outer.or(doubt);
+    pub fn doubting(&mut self, uncertainty: Uncertainty, read: impl FnOnce(&mut Self)) {
+        let outer = self.uncertainty;
+        self.uncertainty = outer.or(uncertainty);
         read(self);
-        self.doubt = outer;
+        self.uncertainty = outer;
     }
 
     pub fn add_backup(&mut self, job: BackupJob) {
         let is_off = matches!(job.schedule.value, Schedule::Never { .. });
         if may_be_store(&job.subject) {
             self.take(
-                &job.schedule.place.file,
+                &job.schedule.location.file,
                 if is_off { FileRole::DisabledBackupSchedule } else { FileRole::BackupSchedule },
             );
         }
-        self.operations.notes.backups.push(BackupJob { doubt: self.doubt.or(job.doubt), ..job });
+        self.operations
+            .notes
+            .backups
+            .push(BackupJob { uncertainty: self.uncertainty.or(job.uncertainty), ..job });
     }
 
-    /// `place` is that of the trigger.
-    pub fn record(&mut self, run: &Shell, trigger: Trigger, place: &Place) {
+    /// `location` is that of the trigger.
+    pub fn record(&mut self, run: &Shell, trigger: Trigger, location: &SourceLocation) {
         let is_loose = |path: &PathBuf| self.loose.contains(path.as_path());
-        let lacks_script = !is_loose(&place.file) && run.scripts.iter().any(is_loose);
-        let doubt =
+        let lacks_script = !is_loose(&location.file) && run.scripts.iter().any(is_loose);
+        let uncertainty =
             if lacks_script { Some("nothing was seen to install the script that it runs") } else { None };
-        let doubt = doubt.or(run.scripts.iter().find_map(|path| self.doubted.get(path.as_path()).copied()));
-        self.doubting(doubt, |reader| reader.record_commands(run, trigger, place));
+        let uncertainty =
+            uncertainty.or(run.scripts.iter().find_map(|path| self.doubted.get(path.as_path()).copied()));
+        self.doubting(uncertainty, |reader| reader.record_commands(run, trigger, location));
     }
 
-    fn record_commands(&mut self, run: &Shell, trigger: Trigger, place: &Place) {
+    fn record_commands(&mut self, run: &Shell, trigger: Trigger, location: &SourceLocation) {
         let is_off = matches!(trigger, Trigger::Scheduled(Schedule::Never { .. }));
         for command in &run.commands {
-            self.record_backup(command, run, trigger, place);
+            self.record_backup(command, run, trigger, location);
             let is_secret_id = |word: &String| word.starts_with("auth/") && word.ends_with("/secret-id");
             self.operations.notes.replaces_credentials |= matches!(trigger, Trigger::Scheduled(_))
                 && (command.after(&["token", "create"]).is_some() || command.words.iter().any(is_secret_id));
             if !is_off
                 && let Some(taken_for) =
-                    api_commands::read(command, &run.commands, self.doubt, self.operations)
+                    api_commands::read(command, &run.commands, self.uncertainty, self.operations)
             {
-                self.take(&command.place.file, taken_for);
+                self.take(&command.location.file, taken_for);
             }
         }
-        if self.doubt.is_none() {
+        if self.uncertainty.is_none() {
             super::setup_commands::read(&run.commands, self.operations);
         }
-        if let Some(Unsealing { command, doubt }) = unseal::find(&run.commands) {
-            self.take(&command.place.file, FileRole::UnsealScript);
+        if let Some(Unsealing { command, uncertainty }) = unseal::find(&run.commands) {
+            self.take(&command.location.file, FileRole::UnsealScript);
             let trigger =
                 if command.repeats && trigger == Trigger::Once { Trigger::Supervised } else { trigger };
             self.add_unsealer(
                 trigger,
-                doubt,
-                if trigger == Trigger::ByHand { &command.place } else { place },
+                uncertainty,
+                if trigger == Trigger::ByHand { &command.location } else { location },
             );
         }
         self.followed.extend(run.scripts.iter().cloned());
     }
 
     /// The name of the image counts where the commands show nothing.
-    pub fn record_container(&mut self, run: &Shell, image: &str, trigger: Trigger, place: &Place) {
+    pub fn record_container(
+        &mut self,
+        run: &Shell,
+        image: &str,
+        trigger: Trigger,
+        location: &SourceLocation,
+    ) {
         let jobs = self.operations.notes.backups.len();
-        self.record(run, trigger, place);
+        self.record(run, trigger, location);
         let name = file_name(image).split([':', '@']).next().unwrap_or_default();
         if name == "bank-vaults"
             && run.commands.iter().any(|command| command.mentions("unseal") && !command.mentions("--once"))
         {
-            self.add_unsealer(Trigger::Supervised, None, place);
+            self.add_unsealer(Trigger::Supervised, None, location);
         } else if run.scripts.is_empty() && (name.contains("unseal") || name.starts_with("vault-init")) {
             self.add_unsealer(
                 Trigger::Supervised,
                 Some("only the name of the image says that it unseals"),
-                place,
+                location,
             );
         }
         if let Trigger::Scheduled(value) = trigger
@@ -152,7 +162,7 @@ impl<'r> Reader<'r> {
             && run.scripts.is_empty()
             && backup::is_named_like_one(name)
         {
-            let schedule = Placed { value, place: place.clone() };
+            let schedule = Located { value, location: location.clone() };
             self.add_backup(if name == "openbao-snapshot-agent" && run.commands.is_empty() {
                 BackupJob::new(Subject::Storage("raft"), schedule, None)
             } else {
@@ -161,7 +171,7 @@ impl<'r> Reader<'r> {
         }
     }
 
-    fn record_backup(&mut self, command: &Command, run: &Shell, trigger: Trigger, place: &Place) {
+    fn record_backup(&mut self, command: &Command, run: &Shell, trigger: Trigger, location: &SourceLocation) {
         let schedule = match trigger {
             Trigger::Scheduled(schedule) => Some(schedule),
             Trigger::ByHand => None,
@@ -176,7 +186,7 @@ impl<'r> Reader<'r> {
         self.operations.details.backup.are_copied |= matches!(schedule, Some(Schedule::Every(_)))
             && backup_file::copies(command)
             && (command.mentions("snap") || command.mentions("backup"));
-        let placed = Placed { value: schedule.unwrap_or(Schedule::Unknown), place: place.clone() };
+        let placed = Located { value: schedule.unwrap_or(Schedule::Unknown), location: location.clone() };
         let Some(job) = backup::job(command, &run.commands, placed) else { return };
         let is_listed = job.subject != Subject::Named && may_be_store(&job.subject);
         if schedule.is_some() {
@@ -184,7 +194,7 @@ impl<'r> Reader<'r> {
         }
         if is_listed {
             self.take(
-                &command.place.file,
+                &command.location.file,
                 if schedule.is_some() { FileRole::BackupJob } else { FileRole::UnscheduledBackupJob },
             );
             if schedule.is_some() {
@@ -193,23 +203,25 @@ impl<'r> Reader<'r> {
         }
     }
 
-    fn add_unsealer(&mut self, trigger: Trigger, doubt: Doubt, place: &Place) {
-        let program =
-            |of_program: Doubt| read_unless(doubt.or(self.doubt).or(of_program), Unsealer::Program, place);
-        let people = |why: &str| Fact::guessed(Unsealer::People, format!("{place} unseals, but {why}"));
+    fn add_unsealer(&mut self, trigger: Trigger, uncertainty: Uncertainty, location: &SourceLocation) {
+        let program = |of_program: Uncertainty| {
+            read_unless(uncertainty.or(self.uncertainty).or(of_program), Unsealer::Program, location)
+        };
+        let people =
+            |reason: &str| Fact::guessed(Unsealer::People, format!("{location} unseals, but {reason}"));
         let found = match trigger {
             Trigger::WithServer | Trigger::Supervised => program(None),
             Trigger::Scheduled(Schedule::Every(interval)) if interval <= UNSEAL_INTERVAL_MAX => program(None),
             Trigger::Scheduled(Schedule::Every(interval)) => people(&format!("only every {interval}")),
             Trigger::Scheduled(Schedule::Unknown) => program(Some("no file shows how often it runs")),
-            Trigger::Scheduled(Schedule::Never { why, .. }) => people(why),
+            Trigger::Scheduled(Schedule::Never { reason, .. }) => people(reason),
             Trigger::Once => people("it does not run again when a server restarts"),
             Trigger::ByHand => people("no unit, timer, cron job or container runs it"),
         };
         let known = std::mem::take(&mut self.operations.notes.unsealer);
         let is_better = found.value() == Some(&Unsealer::Program);
         self.operations.notes.unsealer = if is_better { found.or(known) } else { known.or(found) };
-        self.take(&place.file, FileRole::UnsealJob);
+        self.take(&location.file, FileRole::UnsealJob);
     }
 }
 

@@ -6,18 +6,18 @@ use super::calendar::{TURNED_OFF, cron_schedule, duration};
 use super::reader::Reader;
 use super::{autopilot, documents, postgres};
 use crate::address::names_the_server;
-use crate::operation_notes::{BackupJob, Doubt, Schedule, Subject};
+use crate::operation_notes::{BackupJob, Schedule, Subject, Uncertainty};
 use crate::platform::{ENGINES, of_arguments};
 use crate::shell::Shell;
 use crate::terraform::{self, Resource, Stack, Value, objects};
-use crate::{FileRole, Operations, Placed, Source, Tree};
+use crate::{FileRole, Located, Operations, Source, Tree};
 use std::collections::{BTreeMap, BTreeSet};
 
 const UNDECIDED: &str = "the files do not decide every value on which that resource depends";
 
 /// Adds what the root module that deploys the cluster says.
-pub(crate) fn read_resources(stack: &Stack, doubt: Doubt, operations: &mut Operations) {
-    read(stack, &mut Reader { doubt, ..Reader::new(Shell::default(), operations) });
+pub(crate) fn read_resources(stack: &Stack, uncertainty: Uncertainty, operations: &mut Operations) {
+    read(stack, &mut Reader { uncertainty, ..Reader::new(Shell::default(), operations) });
 }
 
 /// Adds what the root modules among these files say, which deploy no server themselves.
@@ -44,21 +44,21 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
     for environments in roots.values() {
         let fitting: Vec<_> = environments.iter().filter(|stack| has_all_files(stack)).collect();
         let stack = fitting.first().copied().unwrap_or(&environments[0]);
-        let doubt = if fitting.len() != 1 {
+        let uncertainty = if fitting.len() != 1 {
             Some("nothing shows which variables it gets for this cluster")
         } else {
             None
         };
-        reader.doubting(doubt, |reader| read(stack, reader));
+        reader.doubting(uncertainty, |reader| read(stack, reader));
         for object in stack.resources.iter().flat_map(objects::of_resource) {
             documents::read_loose(&object, reader);
         }
         let only_configures =
             |resource: &Resource| resource.kind.trim_start_matches("data.").starts_with("vault_");
-        let (own, others): (Vec<_>, Vec<_>) =
+        let (of_cluster, others): (Vec<_>, Vec<_>) =
             stack.resources.iter().partition(|resource| only_configures(resource));
-        for file in stack.files.iter().filter(|file| !own.is_empty() && paths.contains(file)) {
-            if others.iter().all(|other| other.place.file != *file) {
+        for file in stack.files.iter().filter(|file| !of_cluster.is_empty() && paths.contains(file)) {
+            if others.iter().all(|other| other.location.file != *file) {
                 reader.take(file, FileRole::Terraform);
             }
         }
@@ -68,28 +68,28 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
 fn read(stack: &Stack, reader: &mut Reader) {
     let had_devices = reader.operations.audit_devices.clone();
     for resource in &stack.resources {
-        let is_undecided =
-            !stack.skipped.is_empty() || resource.doubt().or(resource.values.any_doubt()).is_some();
+        let is_undecided = !stack.skipped.is_empty()
+            || resource.uncertainty().or(resource.values.any_uncertainty()).is_some();
         let elsewhere =
             resource.values.get("provider").map(|_| "its provider may be that of another cluster");
         reader.doubting(is_undecided.then_some(UNDECIDED).or(elsewhere), |reader| {
-            if reader.doubt.is_none() {
+            if reader.uncertainty.is_none() {
                 super::access::read_resource(resource, &mut reader.operations.notes.access);
                 let found = of_arguments(
                     &ENGINES,
                     &resource.values,
                     "max_versions delete_version_after deletion_allowed generate_lease",
                 );
-                reader.operations.details.sightings.extend(found.into_iter().flatten());
+                reader.operations.details.observations.extend(found.into_iter().flatten());
             }
-            let is_autopilot = resource.kind == "vault_raft_autopilot" && reader.doubt.is_none();
+            let is_autopilot = resource.kind == "vault_raft_autopilot" && reader.uncertainty.is_none();
             let taken_for = if is_autopilot {
                 autopilot::read_resource(resource, reader.operations)
             } else {
                 of_api(resource, reader)
             };
             if let Some(taken_for) = taken_for {
-                reader.take(&resource.place.file, taken_for);
+                reader.take(&resource.location.file, taken_for);
             }
             if let Some(job) = backup(resource) {
                 reader.add_backup(job);
@@ -97,17 +97,17 @@ fn read(stack: &Stack, reader: &mut Reader) {
         });
     }
     if had_devices.is_some() && had_devices != reader.operations.audit_devices {
-        reader.operations.notes.audit_doubt =
+        reader.operations.notes.audit_uncertainty =
             Some("several tools enable devices, which may be the same ones");
     }
-    if reader.doubt.is_none() {
+    if reader.uncertainty.is_none() {
         super::node_pools::read(stack, reader.operations);
         super::cloud_stores::read(stack, &mut reader.operations.notes.recovery);
     }
     database(stack, reader);
 }
 
-fn of_api(Resource { kind, name, values, place, .. }: &Resource, reader: &mut Reader) -> Option<FileRole> {
+fn of_api(Resource { kind, name, values, location, .. }: &Resource, reader: &mut Reader) -> Option<FileRole> {
     let kind = kind.strip_prefix("vault_")?;
     let keys = values.entries()?.keys();
     let options: BTreeMap<_, _> =
@@ -120,19 +120,20 @@ fn of_api(Resource { kind, name, values, place, .. }: &Resource, reader: &mut Re
             let has_gap =
                 values.text_at("type").is_none() || file.as_ref().is_some_and(|file| file.text().is_none());
             let notes = &mut operations.notes;
-            notes.audit_doubt = notes.audit_doubt.or(reader.doubt).or(has_gap.then_some(UNDECIDED));
+            notes.audit_uncertainty =
+                notes.audit_uncertainty.or(reader.uncertainty).or(has_gap.then_some(UNDECIDED));
             // The instances of one block have one place, and are several devices all the same.
             let mut alone = Operations::default();
             let file = file.and_then(|file| file.text());
-            let taken_for = add_audit_device(option("type")?, file.as_deref(), place.clone(), &mut alone)?;
+            let taken_for = add_audit_device(option("type")?, file.as_deref(), location.clone(), &mut alone)?;
             operations.audit_devices.get_or_insert_default().extend(alone.audit_devices?);
             Some(taken_for)
         }
         "approle_auth_backend_role" => {
             let name = values.text_at("role_name").unwrap_or_else(|| name.clone());
-            Some(add_role(&name, option, place.clone(), operations))
+            Some(add_role(&name, option, location.clone(), operations))
         }
-        _ if kind.ends_with("_auth_backend_role") => note_token_ttl(option, place.clone(), operations),
+        _ if kind.ends_with("_auth_backend_role") => note_token_ttl(option, location.clone(), operations),
         _ => {
             let ttl = values.get("tune.default_lease_ttl").or(values.get("tune.max_lease_ttl"));
             operations.details.token_ttls.is_tuned |= ttl.is_some();
@@ -141,8 +142,8 @@ fn of_api(Resource { kind, name, values, place, .. }: &Resource, reader: &mut Re
     }
 }
 
-fn backup(Resource { kind, name, values, place, .. }: &Resource) -> Option<BackupJob> {
-    let placed = |value| Placed { value, place: place.clone() };
+fn backup(Resource { kind, name, values, location, .. }: &Resource) -> Option<BackupJob> {
+    let placed = |value| Located { value, location: location.clone() };
     if kind == "vault_raft_snapshot_agent_config" {
         let interval = values.text_at("interval_seconds").and_then(|seconds| duration(&seconds));
         let schedule = interval.filter(|span| !span.0.is_zero()).map_or(Schedule::Unknown, Schedule::Every);
@@ -162,13 +163,13 @@ fn snapshot_agent(source: &Source, tree: &Tree) -> Option<BackupJob> {
     let body = source.text.contains("snapshot_agent {").then(|| terraform::plain_body(source, tree))??;
     let interval = body.get("snapshot_agent.snapshot.interval")?;
     let value = Schedule::Every(duration(&interval.text()?).filter(|span| !span.0.is_zero())?);
-    let schedule = Placed { value, place: interval.place.as_deref()?.clone() };
+    let schedule = Located { value, location: interval.location.as_deref()?.clone() };
     Some(BackupJob::new(Subject::Storage("consul"), schedule, Some("nothing shows that it is used")))
 }
 
 /// Only a database that is named after the server counts.
 fn database(stack: &Stack, reader: &mut Reader) {
-    for Resource { kind, address, values, place, .. } in &stack.resources {
+    for Resource { kind, address, values, location, .. } in &stack.resources {
         let parameters = match kind.as_str() {
             "aws_db_parameter_group" | "aws_rds_cluster_parameter_group" => values.all("parameter"),
             "google_sql_database_instance" => values.all("settings.database_flags"),
@@ -182,7 +183,7 @@ fn database(stack: &Stack, reader: &mut Reader) {
             && let Some(text) = parameters.iter().map(line).collect()
         {
             reader.operations.notes.is_database_guessed = true;
-            postgres::read(&Source::implied(place, text), reader);
+            postgres::read(&Source::implied(location, text), reader);
         }
     }
 }

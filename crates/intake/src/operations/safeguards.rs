@@ -3,11 +3,11 @@
 
 use super::cloud_stores::is_about_backups;
 use super::details::running_jobs;
-use super::setting::Setting;
+use super::setting::ClusterSetting;
 use crate::operation_notes::read_unless;
-use crate::running::api_place;
+use crate::running::api_location;
 use crate::shell::has_gap;
-use crate::{Deployment, Fact, FileRole, Placed, Safeguard, Source, Tree, rules};
+use crate::{Deployment, Fact, FileRole, Located, Safeguard, Source, Tree, rules};
 use vaultquake_rules::Uncertain;
 use vaultquake_rules::details::{BRIEF_DAYS, BackupJob, Bucket, Kept, KmsKey, Upload};
 
@@ -31,7 +31,7 @@ const WATCHERS: [&str; 7] =
     ["ping", "healthchecks", "cronitor", "nosnch", "heartbeat", "mailto", "onfailure"];
 
 /// Adds the safeguards that hold. The rules find those that are missing.
-pub(crate) fn add_safeguards(deployment: &mut Deployment, setting: &Setting, tree: &Tree) {
+pub(crate) fn add_safeguards(deployment: &mut Deployment, setting: &ClusterSetting, tree: &Tree) {
     let jobs = running_jobs(&deployment.operations, setting);
     if let [job] = &jobs[..] {
         deployment
@@ -39,13 +39,13 @@ pub(crate) fn add_safeguards(deployment: &mut Deployment, setting: &Setting, tre
             .safeguards
             .add(Safeguard::BackupOpens, job.opens.clone().filter(|opens| opens.value).into());
         deployment.operations.details.backup.kept = kept(job, deployment, tree);
-        if let Some(Placed { value: upload, place }) =
+        if let Some(Located { value: upload, location }) =
             job.upload.as_ref().filter(|upload| !stays(&upload.value))
         {
-            deployment
-                .facts
-                .safeguards
-                .add(Safeguard::BackupOffNodes, read_unless(job.doubt.or(upload.doubt), true, place));
+            deployment.facts.safeguards.add(
+                Safeguard::BackupOffNodes,
+                read_unless(job.uncertainty.or(upload.uncertainty), true, location),
+            );
             link_bucket(upload, deployment);
         }
     }
@@ -71,10 +71,10 @@ fn stays(upload: &Upload) -> bool {
     upload.stays_in_cluster && upload.is_only
 }
 
-fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncertain<Placed<Kept>>> {
-    if let Some(Placed { value, place }) = job.upload.clone() {
+fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncertain<Located<Kept>>> {
+    if let Some(Located { value, location }) = job.upload.clone() {
         return if stays(&value) {
-            Some(Uncertain::new(Placed { value: Kept::InKubernetesService, place }, None))
+            Some(Uncertain::new(Located { value: Kept::InKubernetesService, location }, None))
         } else {
             None
         };
@@ -82,12 +82,12 @@ fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncerta
     if deployment.operations.details.backup.are_copied {
         return None;
     }
-    let place = job.never_sent.clone()?;
+    let location = job.never_sent.clone()?;
     if job.is_in_container {
         let may_leave =
             tree.sources().any(|source| uses(source, &REMOTE_MOUNTS) || uses(source, &VOLUME_BACKUPS));
         let guess = if may_leave { Some("their volume is neither remote nor backed up") } else { None };
-        return Some(Uncertain::new(Placed { value: Kept::InKubernetes, place }, guess));
+        return Some(Uncertain::new(Located { value: Kept::InKubernetes, location }, guess));
     }
     deployment.files.iter().find(|file| job.is_local && file.taken_for == FileRole::BootScript)?;
     let folders =
@@ -106,13 +106,13 @@ fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncerta
             return None;
         } else if names_folder(&code)
             || mounts.any(|line| line.contains(['$', '{']))
-            || source.file == place.file
+            || source.file == location.file
             || folders.first().is_none_or(|folder| has_gap(folder))
         {
             guess = Some("their folder is no remote mount");
         }
     }
-    Some(Uncertain::new(Placed { value: Kept::OnNode, place }, guess))
+    Some(Uncertain::new(Located { value: Kept::OnNode, location }, guess))
 }
 
 fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
@@ -124,11 +124,11 @@ fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
     let guess = if named.is_none() { Some("the backups go to this bucket") } else { None };
     let leaves_region = match bucket.leaves_region {
         Some(true) => read_unless(
-            guess.or(upload.doubt).and(Some("only its name says that the job writes there")),
+            guess.or(upload.uncertainty).and(Some("only its name says that the job writes there")),
             true,
-            &bucket.place,
+            &bucket.location,
         ),
-        _ if bucket.is_copied => Fact::guessed(true, format!("the bucket at {} is copied", bucket.place)),
+        _ if bucket.is_copied => Fact::guessed(true, format!("the bucket at {} is copied", bucket.location)),
         _ => Fact::Unknown,
     };
     deployment.facts.safeguards.add(Safeguard::BackupOffRegion, leaves_region);
@@ -144,7 +144,7 @@ fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
 }
 
 /// The shortest expiry that may apply to an object, and whether it certainly does.
-fn expiry<'b>(object: &str, bucket: &'b Bucket) -> Option<(&'b Placed<u32>, bool)> {
+fn expiry<'b>(object: &str, bucket: &'b Bucket) -> Option<(&'b Located<u32>, bool)> {
     let has_unknown_folder = object.rsplit_once('/').is_some_and(|(folder, _)| has_gap(folder));
     let known = object.split(['$', '{']).next()?;
     let may_fill_gap = |rest: &str| has_unknown_folder || known != object && !rest.contains('/');
@@ -161,35 +161,35 @@ fn link_alerts(job: &BackupJob, deployment: &mut Deployment, tree: &Tree) {
     let is_about_it =
         |text: &str| is_about_backups(text) || text.contains("kube_job") || text.contains("cronjob");
     let of_rules =
-        deployment.rules.iter().flat_map(rules::alerts).map(|Placed { value: alert, place }| Placed {
+        deployment.rules.iter().flat_map(rules::alerts).map(|Located { value: alert, location }| Located {
             value: is_about_it(&format!("{} {}", alert.name, alert.expr))
                 && (!alert.expr.contains("failed") || has_word(&alert.expr, &["time", "absent"])),
-            place,
+            location,
         });
     let alarms = deployment.operations.notes.recovery.alarms.iter().cloned();
     let Some(best) = of_rules.chain(alarms).min_by_key(|alert| !alert.value) else { return };
     let may_watch = |source: &Source| {
         let is_read =
             deployment.rules.iter().flat_map(|rules| &rules.sources).any(|read| read.file == source.file);
-        let is_of_job = source.file == job.schedule.place.file || source.mentions_any(&["snapshot save"]);
+        let is_of_job = source.file == job.schedule.location.file || source.mentions_any(&["snapshot save"]);
         let is_alert = |line: &str| has_word(line, &["alert", "expr"]) && is_about_it(line);
         is_of_job && uses(source, &WATCHERS)
             || !is_read && source.code_if_it_has(&["alert", "expr"]).lines().any(is_alert)
     };
     if best.value {
-        deployment
-            .facts
-            .safeguards
-            .add(Safeguard::BackupWatched, Fact::Read(true, best.place).doubted("that alert was not tested"));
+        deployment.facts.safeguards.add(
+            Safeguard::BackupWatched,
+            Fact::Read(true, best.location).doubted("that alert was not tested"),
+        );
     } else if !tree.sources().any(may_watch) {
         // Only their names show what the alarms of a cloud watch.
         let is_certain = deployment.rules.is_some() && deployment.facts.monitoring.is_known();
         let guess = if is_certain { None } else { Some("the alerts that were found are all that you have") };
-        deployment.operations.details.backup.unwatched = Some(Uncertain::new(best.place, guess));
+        deployment.operations.details.backup.unwatched = Some(Uncertain::new(best.location, guess));
     }
 }
 
-fn link_key(Deployment { facts, operations, .. }: &mut Deployment, setting: &Setting) -> Option<()> {
+fn link_key(Deployment { facts, operations, .. }: &mut Deployment, setting: &ClusterSetting) -> Option<()> {
     let seal = facts.seal.value().filter(|seal| CLOUD_SEALS.contains(&seal.as_str()))?;
     facts.safeguards.add(Safeguard::KeyOffNodes, facts.seal.clone().map(|_| true));
     let keys = operations.notes.recovery.keys.iter().filter(|key| key.seal == seal);
@@ -208,8 +208,8 @@ fn link_key(Deployment { facts, operations, .. }: &mut Deployment, setting: &Set
         [(Safeguard::KeyOffRegion, key.leaves_region), (Safeguard::KeyProtected, key.is_protected)]
     {
         if holds == Some(true) {
-            let doubt = Some("Terraform does not show all that can happen to the key of the seal");
-            facts.safeguards.add(safeguard, read_unless(doubt, true, &key.place));
+            let uncertainty = Some("Terraform does not show all that can happen to the key of the seal");
+            facts.safeguards.add(safeguard, read_unless(uncertainty, true, &key.location));
         }
     }
     operations.details.seal_key =
@@ -225,22 +225,22 @@ fn read_shares(Deployment { facts, operations, running, .. }: &mut Deployment) {
     let of_cluster = running
         .as_ref()
         .and_then(|record| record.shares.as_ref())
-        .map(|shares| (shares.total > shares.threshold, api_place("sys/seal-status")));
+        .map(|shares| (shares.total > shares.threshold, api_location("sys/seal-status")));
     if let Some((false, _)) = of_cluster {
         // A statement can be stale, so what the cluster has told counts before it.
         facts.safeguards.remove(Safeguard::SpareShare);
     }
     let stated = facts.safeguards.get(Safeguard::SpareShare);
-    let of_sheet = stated.known().copied().zip(stated.place().cloned());
+    let of_sheet = stated.known().copied().zip(stated.location().cloned());
     let of_script = details
         .initialisation
         .as_ref()
-        .and_then(|init| Some((init.value.has_spare_share?, init.place.clone())));
+        .and_then(|init| Some((init.value.has_spare_share?, init.location.clone())));
     details.has_spare_share =
-        of_sheet.or(of_cluster).or(of_script).map(|(value, place)| Placed { value, place });
-    if let Some(Placed { value: true, place }) = &details.has_spare_share {
+        of_sheet.or(of_cluster).or(of_script).map(|(value, location)| Located { value, location });
+    if let Some(Located { value: true, location }) = &details.has_spare_share {
         facts
             .safeguards
-            .add(Safeguard::SpareShare, read_unless(Some("no file shows who holds them"), true, place));
+            .add(Safeguard::SpareShare, read_unless(Some("no file shows who holds them"), true, location));
     }
 }

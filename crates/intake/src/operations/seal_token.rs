@@ -1,16 +1,16 @@
 //! The token of a transit seal: whether the servers get one, and whether it ends.
 
-use super::setting::Setting;
+use super::setting::ClusterSetting;
 use crate::operation_notes::{CreatedToken, Parent};
 use crate::server::Node;
 use crate::server_host::KnownVariables;
 use crate::shell::{Command, has_gap, option};
-use crate::{Deployment, FileRole, Operations, Place, Tree};
+use crate::{Deployment, FileRole, Operations, SourceLocation, Tree};
 use vaultquake_configcheck::Address;
 use vaultquake_input::Hcl;
 use vaultquake_model::{FileDifference, SealToken};
 use vaultquake_rules::Uncertain;
-use vaultquake_rules::details::{Property, Sighting, TokenEnd};
+use vaultquake_rules::details::{Observation, Property, TokenEnd};
 
 /// Signs that a server may get variables from elsewhere than its unit.
 const OTHER_SOURCES: [&str; 7] = [
@@ -48,14 +48,14 @@ pub(super) fn read_command(command: &Command, all: &[Command], operations: &mut 
         parent,
         policies: policies.map(str::to_lowercase).collect(),
         kind: if is_open { None } else { Some(if lasts { SealToken::Periodic } else { SealToken::Limited }) },
-        place: command.place.clone(),
+        location: command.location.clone(),
     });
 }
 
 /// The token for the seal's key, if all scripts that create one agree on its kind.
 fn created(deployment: &Deployment) -> Option<CreatedToken> {
     let notes = &deployment.operations.notes;
-    let key = format!("/{}\"", Setting::of(deployment).seal_key?);
+    let key = format!("/{}\"", ClusterSetting::of(deployment).seal_key?);
     let unseals = |name| {
         let mut policies = notes.access.policies.get(name).into_iter().flatten();
         policies
@@ -89,16 +89,17 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
         }
         let has_token = seal.body.get("token").is_some()
             || process.environment.keys().any(|name| name.ends_with("_TOKEN"));
-        let unit = process.place.as_ref().and_then(|place| tree.get(&place.file));
+        let unit = process.location.as_ref().and_then(|location| tree.get(&location.file));
         let has_conditions = unit.is_some_and(|unit| ["{%", "%{"].iter().any(|tag| unit.text.contains(tag)));
-        let places: Vec<_> = process.place.iter().chain([&seal.place]).cloned().collect();
-        let sightings = places.iter().map(|place| Sighting::new(Property::SealWithoutToken, place));
+        let locations: Vec<_> = process.location.iter().chain([&seal.location]).cloned().collect();
+        let sightings =
+            locations.iter().map(|location| Observation::new(Property::SealWithoutToken, location));
         if has_token || process.variables == KnownVariables::Some {
             let by_variable = process
                 .variable("TRANSIT_SEAL_DISABLE_RENEWAL")
                 .map(|value| matches!(&**value, "true" | "1"));
             if by_variable.unwrap_or(seal.body.is_on("disable_renewal")) {
-                unrenewed.push(seal.place);
+                unrenewed.push(seal.location);
             }
         } else if process.variables == KnownVariables::AsCommitted {
             tokenless.extend(
@@ -107,28 +108,32 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
             );
         } else if process.is_guessed || has_conditions || tree.mentions_any(&OTHER_SOURCES) {
             let done = "The seal got a token, although neither its stanza nor the unit has one.";
-            process.note_at(&seal.place, FileDifference::decisive(done, "whether your servers get one"));
+            process.note_at(&seal.location, FileDifference::decisive(done, "whether your servers get one"));
         } else {
             process.environment.insert("VAULT_TOKEN".to_owned(), String::new());
             tokenless.extend(sightings);
         }
     }
-    deployment.operations.details.sightings.extend(tokenless);
+    deployment.operations.details.observations.extend(tokenless);
     deployment.operations.upkeep.seal_token = judge_lifetime(deployment, unrenewed, tree);
 }
 
 /// Returns the token for a drill. `unrenewed` are the seals that do not renew theirs.
-fn judge_lifetime(deployment: &mut Deployment, unrenewed: Vec<Place>, tree: &Tree) -> Option<SealToken> {
+fn judge_lifetime(
+    deployment: &mut Deployment,
+    unrenewed: Vec<SourceLocation>,
+    tree: &Tree,
+) -> Option<SealToken> {
     let created = created(deployment);
-    created.iter().for_each(|token| deployment.take(&token.place.file, FileRole::Roles));
+    created.iter().for_each(|token| deployment.take(&token.location.file, FileRole::Roles));
     let kind = created.as_ref().and_then(|token| token.kind);
-    let (end, places, guess) = match created {
-        Some(token) if kind == Some(SealToken::Limited) => (TokenEnd::MaximumTtl, vec![token.place], None),
-        Some(CreatedToken { parent: Parent::Revoked, place, .. }) => {
-            (TokenEnd::WithParent, vec![place], None)
+    let (end, locations, guess) = match created {
+        Some(token) if kind == Some(SealToken::Limited) => (TokenEnd::MaximumTtl, vec![token.location], None),
+        Some(CreatedToken { parent: Parent::Revoked, location: index, .. }) => {
+            (TokenEnd::WithParent, vec![index], None)
         }
-        Some(CreatedToken { parent: Parent::Unknown, place, .. }) if unrenewed.is_empty() => {
-            (TokenEnd::WithParent, vec![place], Some("that token expires or is revoked"))
+        Some(CreatedToken { parent: Parent::Unknown, location: index, .. }) if unrenewed.is_empty() => {
+            (TokenEnd::WithParent, vec![index], Some("that token expires or is revoked"))
         }
         _ if unrenewed.is_empty() => return kind,
         // One node can renew a token that all share.
@@ -140,6 +145,6 @@ fn judge_lifetime(deployment: &mut Deployment, unrenewed: Vec<Place>, tree: &Tre
         }
         _ => (TokenEnd::NotRenewed, unrenewed, None),
     };
-    deployment.operations.details.seal_token_end = Some(Uncertain::new((end, places), guess));
+    deployment.operations.details.seal_token_end = Some(Uncertain::new((end, locations), guess));
     kind.or(Some(SealToken::Periodic))
 }

@@ -6,7 +6,7 @@ use super::unit::{Mode, Unit, mode};
 use crate::operation_notes::StartLimit;
 use crate::server_host::KnownVariables;
 use crate::shell::{Certainty, Shell, UNKNOWN, Unset, file_name, has_gap, split};
-use crate::{Place, ServerProcess};
+use crate::{ServerProcess, SourceLocation};
 use vaultquake_model::{FileDifference, RestartPolicy, Span, Supervisor};
 
 /// The beginnings of the names of directives.
@@ -21,8 +21,14 @@ pub(super) const HARMLESS: &str = "After Before Wants RequiresMountsFor OnFailur
                         MemoryDenyWriteExecute MemorySwapMax SystemCallArchitectures RemoveIPC LimitCORE \
                         OOMScoreAdjust X-";
 
-pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place: &Place) -> ServerProcess {
-    let mut process = ServerProcess::at(unit.get("Service.ExecStart").map_or(place, |start| &start.place));
+pub(super) fn process(
+    unit: &Unit,
+    run: &Shell,
+    limit: Option<StartLimit>,
+    location: &SourceLocation,
+) -> ServerProcess {
+    let mut process =
+        ServerProcess::at(unit.get("Service.ExecStart").map_or(location, |start| &start.location));
     process.supervisor = Supervisor {
         restart: restart(unit, limit),
         open_files: unit.text("Service.LimitNOFILE").and_then(|both| both.rsplit(':').next()?.parse().ok()),
@@ -46,7 +52,7 @@ pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place
         && let Some(file) = unit.get("Service.EnvironmentFile")
     {
         let done = "The environment file is not among your files.";
-        process.note_at(&file.place, FileDifference::minor(done, "its variables"));
+        process.note_at(&file.location, FileDifference::minor(done, "its variables"));
     }
     process.variables = known_variables(unit, run).unwrap_or_default();
     limit_mlock(unit, &mut process);
@@ -61,9 +67,9 @@ pub(super) fn process(unit: &Unit, run: &Shell, limit: Option<StartLimit>, place
         };
         if !is_followed && (is_in(HARMLESS) || is_harmless(name, &option.value, words)) {
             let done = "The servers ran without systemd, and as the only user of their hosts.";
-            process.note_at(&option.place, FileDifference::minor(done, "these directives"));
+            process.note_at(&option.location, FileDifference::minor(done, "these directives"));
         } else if !is_followed {
-            process.skip(&option.place, name);
+            process.skip(&option.location, name);
         }
     }
     if !unit.is_drop_in && !unit.is_wanted() {
@@ -81,7 +87,7 @@ fn known_variables(unit: &Unit, run: &Shell) -> Option<KnownVariables> {
     let files = unit.all("Service.EnvironmentFile");
     let mut text = String::new();
     for file in &files {
-        let found = run.files.find(file.value.trim_start_matches('-'), &file.place.file);
+        let found = run.files.find(file.value.trim_start_matches('-'), &file.location.file);
         text += &(found.filter(|found| found.certainty == Certainty::Sure)?.source.text + "\n");
     }
     let has_dropped_token =

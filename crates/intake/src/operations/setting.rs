@@ -8,7 +8,7 @@ use vaultquake_input::Hcl;
 use vaultquake_rules::details::ServerOptions;
 
 #[derive(Default)]
-pub(crate) struct Setting {
+pub(crate) struct ClusterSetting {
     /// The type of the storage.
     pub storage: String,
     pub options: ServerOptions,
@@ -20,7 +20,7 @@ pub(crate) struct Setting {
     pub node_addresses: String,
 }
 
-impl Setting {
+impl ClusterSetting {
     pub fn of(Deployment { server, facts, .. }: &Deployment) -> Self {
         let mut setting = Self {
             storage: facts.storage_type().to_owned(),

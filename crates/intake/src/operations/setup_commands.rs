@@ -4,7 +4,7 @@
 use super::backup_file::copies;
 use crate::platform::{self, ENGINES};
 use crate::shell::{Command, option};
-use crate::{Operations, Place, Placed};
+use crate::{Located, Operations, SourceLocation};
 use vaultquake_rules::details::{Initialisation, Kept, Property};
 
 pub(super) fn initialises(command: &Command) -> bool {
@@ -18,15 +18,16 @@ pub(super) fn read(all: &[Command], Operations { notes, details, .. }: &mut Oper
     };
     if let Some(init) = all.iter().find(|command| initialises(command)).filter(counts) {
         let value = Initialisation { has_spare_share: has_spare_share(init), kept: kept(init, all) };
-        notes.recovery.initialisations.push(Placed { value, place: init.place.clone() });
+        notes.recovery.initialisations.push(Located { value, location: init.location.clone() });
     }
     for write in all
         .iter()
         .filter(|command| command.arguments_of(&["vault", "bao"]).is_some() && command.has_any(&["write"]))
     {
         let options = write.words.iter().filter_map(|word| word.split_once('='));
-        details.sightings.extend(
-            options.filter_map(|(key, value)| platform::sighting(&ENGINES, key, value, &write.place)),
+        details.observations.extend(
+            options
+                .filter_map(|(key, value)| platform::observation_of(&ENGINES, key, value, &write.location)),
         );
     }
     details.saw(Property::ExpiringReviewerToken, expiring_reviewer(all));
@@ -70,7 +71,7 @@ fn kept(init: &Command, all: &[Command]) -> Option<Kept> {
     }
 }
 
-fn expiring_reviewer(all: &[Command]) -> Option<Place> {
+fn expiring_reviewer(all: &[Command]) -> Option<SourceLocation> {
     let write = all
         .iter()
         .find(|command| option(&command.words, "token_reviewer_jwt").is_some_and(|jwt| !jwt.is_empty()))?;
@@ -79,5 +80,5 @@ fn expiring_reviewer(all: &[Command]) -> Option<Place> {
     };
     let mut earlier = all[..all.len() - write.later(all).len()].iter().rev();
     let source = earlier.find(|command| is_bound(command) || command.after(&["get", "secret"]).is_some())?;
-    if is_bound(source) { Some(write.place.clone()) } else { None }
+    if is_bound(source) { Some(write.location.clone()) } else { None }
 }

@@ -1,6 +1,6 @@
 //! Why a script that reads well may not run on its machine.
 
-use crate::operation_notes::Doubt;
+use crate::operation_notes::Uncertainty;
 use crate::shell::{is_script, stem};
 use crate::{Source, Tree};
 use std::path::Path;
@@ -17,7 +17,7 @@ pub(super) fn needs_bash(script: &str) -> bool {
 }
 
 /// `path` is that on its machine, if that is known.
-pub(super) fn doubt(script: &Source, path: &Path, tree: &Tree) -> Doubt {
+pub(super) fn uncertainty_of(script: &Source, path: &Path, tree: &Tree) -> Uncertainty {
     let interpreter = script.text.lines().next()?.strip_prefix("#!")?.trim();
     let file = tree.get(&script.file)?;
     let is_written_by_script =

@@ -7,41 +7,41 @@ use super::server_unit;
 use super::unit::{Mode, Unit, mode};
 use crate::operation_notes::{BackupJob, Schedule, StartLimit, Subject, Supervision, read_unless};
 use crate::shell::{Certainty, Command, file_name, has_gap, option};
-use crate::{FileRole, Placed, ServerProcess};
+use crate::{FileRole, Located, ServerProcess};
 use vaultquake_model::{FileDifference, Product, Span};
 
 pub(super) const SERVERS: [&str; 3] = ["vault.service", "openbao.service", "bao.service"];
 const NO_FIRST_RUN: Schedule = Schedule::Never {
-    why: "its timer only counts from the last run, and nothing starts the first one after a boot",
+    reason: "its timer only counts from the last run, and nothing starts the first one after a boot",
     advice: "Add `OnActiveSec=1min` to the section `[Timer]`.",
 };
 const ONLY_ONCE: Schedule = Schedule::Never {
-    why: "its timer fires only once after a boot",
+    reason: "its timer fires only once after a boot",
     advice: "Add a line such as `OnCalendar=hourly` to the section `[Timer]`.",
 };
 const BAD_CALENDAR: Schedule = Schedule::Never {
-    why: "systemd does not accept its `OnCalendar`",
+    reason: "systemd does not accept its `OnCalendar`",
     advice: "Write it like `*-*-* 00/6:00`, and try it with `systemd-analyze calendar`.",
 };
 const STAYS_ACTIVE: Schedule = Schedule::Never {
-    why: "its service stays active after the first run, so that the timer does not start it again",
+    reason: "its service stays active after the first run, so that the timer does not start it again",
     advice: "Remove `RemainAfterExit` from the service, and stop the service once.",
 };
 const BAD_SPECIFIER: Schedule = Schedule::Never {
-    why: "systemd refuses a `%` in the command of its service",
+    reason: "systemd refuses a `%` in the command of its service",
     advice: "Write `%%` for each `%`, or move the command into a script.",
 };
 
 const SEVERAL_COMMANDS: Schedule = Schedule::Never {
-    why: "systemd refuses several `ExecStart` in a service of this type",
+    reason: "systemd refuses several `ExecStart` in a service of this type",
     advice: "Set `Type=oneshot`, and check the unit with `systemd-analyze verify`.",
 };
 const RESTARTED_ONESHOT: Schedule = Schedule::Never {
-    why: "systemd refuses this `Restart` in a service of `Type=oneshot`",
+    reason: "systemd refuses this `Restart` in a service of `Type=oneshot`",
     advice: "Remove `Restart`, and check the unit with `systemd-analyze verify`.",
 };
 const NO_SHELL: Schedule = Schedule::Never {
-    why: "systemd passes the shell's syntax in its command on as arguments, and replaces `%s` by a path",
+    reason: "systemd passes the shell's syntax in its command on as arguments, and replaces `%s` by a path",
     advice: "Move the command into a script.",
 };
 /// The beginnings of the directives of a job that are followed or cannot stop it, beside those of a server.
@@ -50,21 +50,21 @@ const OF_JOBS: &str = "Exec Type Requires PartOf Condition Assert Nice IO CPU Ti
 
 pub(super) fn read(units: &[Unit], reader: &mut Reader) {
     for unit in units.iter().filter(|unit| timer_option(unit).is_some()) {
-        reader.doubting(unit.doubt, |reader| timer(unit, units, reader));
+        reader.doubting(unit.uncertainty, |reader| timer(unit, units, reader));
     }
     for unit in units {
-        reader.doubting(unit.doubt, |reader| service(unit, reader));
+        reader.doubting(unit.uncertainty, |reader| service(unit, reader));
     }
 }
 
-fn timer_option(unit: &Unit) -> Option<&Placed<String>> {
+fn timer_option(unit: &Unit) -> Option<&Located<String>> {
     let keys =
         ["OnCalendar", "OnUnitActiveSec", "OnUnitInactiveSec", "OnBootSec", "OnStartupSec", "OnActiveSec"];
     keys.iter().find_map(|key| unit.get(&format!("Timer.{key}")))
 }
 
 fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
-    let Some(Placed { place, .. }) = timer_option(timer) else { return };
+    let Some(Located { location, .. }) = timer_option(timer) else { return };
     let name =
         timer.text("Timer.Unit").map_or_else(|| timer.name.replace(".timer", ".service"), str::to_owned);
     let instance = units.iter().find_map(|unit| unit.instance(&name));
@@ -74,12 +74,12 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
         .filter(|unit| unit.name == name && unit.get("Service.ExecStart").is_some());
     let Some(service) = named.min_by_key(|unit| unit.file.parent() != timer.file.parent()) else {
         if is_named_like_one(&name) || timer.text("Unit.Description").is_some_and(is_named_like_one) {
-            let schedule = Placed { value: schedule(timer, true), place: place.clone() };
+            let schedule = Located { value: schedule(timer, true), location: location.clone() };
             reader.add_backup(BackupJob::new(Subject::Named, schedule, Some(ONLY_NAMED)));
         }
         return;
     };
-    let is_refused = |line: &Placed<String>| {
+    let is_refused = |line: &Located<String>| {
         line.value
             .replace("%%", "")
             .split('%')
@@ -107,7 +107,7 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
     } else {
         schedule(timer, service.is_wanted())
     };
-    let doubt = match runs {
+    let uncertainty = match runs {
         Schedule::Never { .. } => None,
         _ if runs != schedule(timer, false) => Some("the timer fires only if its service is enabled too"),
         _ if timer.has_condition() || service.has_condition() => {
@@ -125,7 +125,9 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
         }
     };
     let run = service.run(&reader.machine);
-    reader.doubting(doubt.or(service.doubt), |reader| reader.record(&run, Trigger::Scheduled(runs), place));
+    reader.doubting(uncertainty.or(service.uncertainty), |reader| {
+        reader.record(&run, Trigger::Scheduled(runs), location)
+    });
     if reader.taken.iter().any(|file| file.path == timer.file) {
         reader.take(&service.file, FileRole::TimedUnit);
     }
@@ -141,7 +143,7 @@ fn is_modelled(unit: &Unit) -> bool {
     let can_write = unit
         .directives()
         .any(|(key, _)| ["ReadWrite", "StateDirectory", "PrivateTmp"].iter().any(|name| key.contains(name)));
-    unit.directives().all(|(key, Placed { value, .. })| match key.rsplit('.').next().unwrap_or(key) {
+    unit.directives().all(|(key, Located { value, .. })| match key.rsplit('.').next().unwrap_or(key) {
         "Description" => true,
         "ProtectSystem" => value != "strict" || can_write,
         name if name.starts_with("Exec") => !needs_shell(value) && !value.starts_with(['.', '~']),
@@ -188,7 +190,7 @@ fn schedule(timer: &Unit, is_started_at_boot: bool) -> Schedule {
 }
 
 fn service(unit: &Unit, reader: &mut Reader) {
-    let Some(Placed { place, .. }) = unit.command_lines().last().or(unit.get("Service.Restart")) else {
+    let Some(Located { location, .. }) = unit.command_lines().last().or(unit.get("Service.Restart")) else {
         return;
     };
     let run = unit.run(&reader.machine);
@@ -213,25 +215,27 @@ fn service(unit: &Unit, reader: &mut Reader) {
         Some(Mode::Client) => return client(unit, &run.commands, reader),
         Some(Mode::Server) => {
             note_product(&run.commands, reader);
-            let doubt = reader.doubt.or(excuses_crash(unit).then_some("the unit exempts some crashes"));
-            let supervision = |restarts| Supervision { restarts, start_limit: start_limit(unit), doubt };
+            let uncertainty =
+                reader.uncertainty.or(excuses_crash(unit).then_some("the unit exempts some crashes"));
+            let supervision =
+                |restarts| Supervision { restarts, start_limit: start_limit(unit), uncertainty };
             reader.operations.notes.server_units.extend(restarts(unit).map(supervision));
             let mut process =
-                server_unit::process(unit, &run, start_limit(unit).map(|limit| limit.value), place);
-            if let Some(doubt) = reader.doubt {
-                let done = format!("The drills do not follow this unit, because {doubt}.");
-                process = ServerProcess::at(place);
+                server_unit::process(unit, &run, start_limit(unit).map(|limit| limit.value), location);
+            if let Some(uncertainty) = reader.uncertainty {
+                let done = format!("The drills do not follow this unit, because {uncertainty}.");
+                process = ServerProcess::at(location);
                 process.note(FileDifference::decisive(done, "what it does to the server"));
             }
             let processes = &mut reader.operations.notes.server_processes;
-            if reader.doubt.is_none() || processes.is_empty() {
+            if reader.uncertainty.is_none() || processes.is_empty() {
                 processes.push(process);
-                let control = super::orders::of_unit(unit, &reader.machine, reader.doubt);
+                let control = super::orders::of_unit(unit, &reader.machine, reader.uncertainty);
                 reader.operations.upkeep.units.extend(control);
             }
             reader.take(&unit.file, FileRole::ServerUnit);
             reader.take(
-                &unit.get("Service.Restart").map_or(place, |option| &option.place).file,
+                &unit.get("Service.Restart").map_or(location, |option| &option.location).file,
                 FileRole::ServerUnit,
             );
             Trigger::WithServer
@@ -249,7 +253,7 @@ fn service(unit: &Unit, reader: &mut Reader) {
             if keys.iter().copied().any(names_server) { Trigger::WithServer } else { Trigger::Once }
         }
     };
-    reader.record(&run, trigger, place);
+    reader.record(&run, trigger, location);
 }
 
 fn note_product(commands: &[Command], reader: &mut Reader) {
@@ -260,8 +264,9 @@ fn note_product(commands: &[Command], reader: &mut Reader) {
             _ => continue,
         };
         let is_open = command.certainty != Certainty::Sure;
-        let doubt = reader.doubt.or(is_open.then_some("a condition decides whether that command runs"));
-        reader.operations.notes.products.push(read_unless(doubt, product, &command.place));
+        let uncertainty =
+            reader.uncertainty.or(is_open.then_some("a condition decides whether that command runs"));
+        reader.operations.notes.products.push(read_unless(uncertainty, product, &command.location));
     }
 }
 
@@ -274,7 +279,7 @@ fn excuses_crash(unit: &Unit) -> bool {
 
 /// Of several clients, one that is not restarted counts.
 fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
-    if reader.doubt.is_none() {
+    if reader.uncertainty.is_none() {
         let operations = &mut *reader.operations;
         if let Some(restart) = unit.get("Service.Restart").filter(|restart| restart.value == "on-failure")
             && let Some(file) = commands.last().and_then(|command| option(&command.words, "-config"))
@@ -282,7 +287,7 @@ fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
             && !unit.is_on("Service.RemainAfterExit")
         {
             let value = file_name(file).to_owned();
-            operations.notes.lasting_clients.push(Placed { value, place: restart.place.clone() });
+            operations.notes.lasting_clients.push(Located { value, location: restart.location.clone() });
         }
         let known = operations.restarts_clients.take().into_iter();
         operations.restarts_clients = known.chain(restarts(unit)).min_by_key(|restarts| restarts.value);
@@ -294,35 +299,35 @@ fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
 
 /// Any other value does not restart a program that exits with an error. A comment after a value is a part of
 /// it.
-fn restarts(unit: &Unit) -> Option<Placed<bool>> {
+fn restarts(unit: &Unit) -> Option<Located<bool>> {
     let restart = unit.get("Service.Restart");
     let option = restart.or(unit.get("Service.ExecStart").filter(|_| !unit.is_drop_in))?;
     let value = matches!(&*option.value, "always" | "on-failure");
     if restart.is_none_or(|option| !has_gap(&option.value)) {
-        Some(Placed { value, place: option.place.clone() })
+        Some(Located { value, location: option.location.clone() })
     } else {
         None
     }
 }
 
 /// With systemd's defaults. `None` if the limit is off or not known.
-fn start_limit(unit: &Unit) -> Option<Placed<StartLimit>> {
+fn start_limit(unit: &Unit) -> Option<Located<StartLimit>> {
     let span = |text: Option<&str>, default: Span| text.map_or(Some(default), duration);
     // Only the older names count in `[Service]` too.
     let keys = ["Service.StartLimitInterval", "Unit.StartLimitIntervalSec", "Unit.StartLimitInterval"];
     let intervals = keys.iter().filter_map(|key| unit.get(key));
     let interval =
-        intervals.min_by_key(|option| option.place.file == unit.file).map(|option| option.value.as_str());
+        intervals.min_by_key(|option| option.location.file == unit.file).map(|option| option.value.as_str());
     let burst = unit.get("Service.StartLimitBurst").or(unit.get("Unit.StartLimitBurst"));
     let limit = StartLimit {
         burst: burst.map_or(Some(5), |burst| burst.value.parse().ok())?,
         interval: span(interval, Span::from_secs(10))?,
         pause: span(unit.text("Service.RestartSec"), Span::from_ms(100))?,
     };
-    let place =
-        unit.get("Service.StartLimitIntervalSec").or(burst).or(unit.get("Service.Restart"))?.place.clone();
+    let location =
+        unit.get("Service.StartLimitIntervalSec").or(burst).or(unit.get("Service.Restart"))?.location.clone();
     if !unit.is_drop_in && limit.burst > 0 && !limit.interval.0.is_zero() {
-        Some(Placed { value: limit, place })
+        Some(Located { value: limit, location })
     } else {
         None
     }

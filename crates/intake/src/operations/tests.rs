@@ -1,6 +1,6 @@
 //! Files as teams write them, and the facts and findings that follow.
 
-use super::setting::Setting;
+use super::setting::ClusterSetting;
 use super::*;
 use crate::{Backup, Fact, Facts, Finding, Operations, Source, Tree, Unsealer};
 use proptest::prelude::*;
@@ -20,9 +20,14 @@ fn operations(files: &[(&str, &str)]) -> Operations {
     operations
 }
 
-fn setting(storage: &str) -> Setting {
+fn setting(storage: &str) -> ClusterSetting {
     let options = ServerOptions { store: Some("/opt/vault/data".into()), ..Default::default() };
-    Setting { storage: storage.into(), options, database: Some("vault".into()), ..Setting::default() }
+    ClusterSetting {
+        storage: storage.into(),
+        options,
+        database: Some("vault".into()),
+        ..ClusterSetting::default()
+    }
 }
 
 fn shown(files: &[(&str, &str)]) -> Facts {
@@ -33,7 +38,7 @@ fn found(storage: &str, files: &[(&str, &str)]) -> Vec<Finding> {
     judge(Facts::default(), operations(files), &setting(storage))
 }
 
-fn judge(stated: Facts, mut operations: Operations, setting: &Setting) -> Vec<Finding> {
+fn judge(stated: Facts, mut operations: Operations, setting: &ClusterSetting) -> Vec<Finding> {
     let mut facts = stated.or(facts::of(&operations, setting));
     facts.nodes = Fact::guessed(3, "");
     facts.storage = Fact::guessed(setting.storage.clone(), "");
@@ -222,10 +227,10 @@ fn a_unit_shows_the_product_and_may_exempt_crashes() {
 #[test]
 fn stated_facts_decide_the_findings() {
     let operations = operations(&[("a.service", "[Service]\nExecStart=vault server")]);
-    let place = Source::whole("vaultquake.yaml".into(), "").place(1);
+    let location = Source::whole("vaultquake.yaml".into(), "").location(1);
     let stated = Facts {
-        restarts: Fact::Stated(true, place.clone()),
-        backup: Fact::Stated(Backup::None, place),
+        restarts: Fact::Stated(true, location.clone()),
+        backup: Fact::Stated(Backup::None, location),
         ..Facts::default()
     };
     let found = judge(stated, operations, &setting("consul"));

@@ -3,7 +3,7 @@
 use super::reader::{Reader, Trigger};
 use super::unit::{self, Mode, Unit, mode};
 use super::{crontab, documents, postgres, startable, systemd};
-use crate::operation_notes::{Destination, Doubt, fingerprint};
+use crate::operation_notes::{Destination, Uncertainty, fingerprint};
 use crate::shell::{Certainty, Shell, Text, is_script, stem};
 use crate::{Operations, Source, TakenFile, Tree, yaml_tree};
 use std::path::{Path, PathBuf};
@@ -41,7 +41,7 @@ struct Item<'s> {
     /// That on its machine if that is known, and else that of its file.
     path: PathBuf,
     is_installed: bool,
-    doubt: Doubt,
+    uncertainty: Uncertainty,
 }
 
 /// Adds what the texts say. A reference has led to those that are `installed`, and the `loose` ones merely
@@ -61,19 +61,22 @@ pub(crate) fn read_all(
     let mut machine = Shell::default();
     let mut items = Vec::new();
     for source in installed {
-        let own = fingerprint(source);
-        let destinations =
-            operations.notes.destinations.iter().filter(|destination| destination.fingerprint == own);
-        let mut item = Item { source, path: source.file.clone(), is_installed: true, doubt: None };
-        for Destination { path, doubt, .. } in destinations {
-            let doubt = doubt.or_else(|| startable::doubt(source, path, tree));
-            let certainty = if doubt.is_some() { Certainty::Doubtful } else { Certainty::Sure };
+        let this_fingerprint = fingerprint(source);
+        let destinations = operations
+            .notes
+            .destinations
+            .iter()
+            .filter(|destination| destination.fingerprint == this_fingerprint);
+        let mut item = Item { source, path: source.file.clone(), is_installed: true, uncertainty: None };
+        for Destination { path, uncertainty, .. } in destinations {
+            let uncertainty = uncertainty.or_else(|| startable::uncertainty_of(source, path, tree));
+            let certainty = if uncertainty.is_some() { Certainty::Doubtful } else { Certainty::Sure };
             machine.files.put(&path.to_string_lossy(), Text { source: source.clone(), certainty });
             // Two timers with one schedule have the same text.
             if item.path != *path && item.path != source.file && has_extension(path, "timer") {
                 items.push(Item { path: item.path.clone(), ..item });
             }
-            item = Item { path: path.clone(), doubt, ..item };
+            item = Item { path: path.clone(), uncertainty, ..item };
         }
         items.push(item);
     }
@@ -81,20 +84,21 @@ pub(crate) fn read_all(
         first.file.ancestors().skip(1).find(|folder| last.file.starts_with(folder))
     });
     for source in loose.iter().filter(|source| !has_extension(&source.file, "md mdx rst adoc html tf")) {
-        let doubt = doubt_of(source, root.unwrap_or(Path::new("")));
-        items.push(Item { source, path: source.file.clone(), is_installed: false, doubt });
+        let uncertainty = uncertainty_of(source, root.unwrap_or(Path::new("")));
+        items.push(Item { source, path: source.file.clone(), is_installed: false, uncertainty });
     }
-    items.sort_by_key(|item| (!item.is_installed, item.doubt.is_some()));
+    items.sort_by_key(|item| (!item.is_installed, item.uncertainty.is_some()));
     let is_reachable =
-        |item: &&Item| item.path == item.source.file && item.doubt.is_none() && !is_document(item);
+        |item: &&Item| item.path == item.source.file && item.uncertainty.is_none() && !is_document(item);
     let nearby: Vec<&Source> = items.iter().filter(is_reachable).map(|item| item.source).collect();
     machine.files.nearby = &nearby;
 
     let mut reader = Reader::new(machine, operations);
     reader.loose.extend(loose.iter().map(|source| source.file.as_path()));
     let whole = items.iter().filter(|item| item.source.first_line == 1 && item.source.is_editable);
-    let doubt = |item: &Item| item.doubt.or_else(|| startable::doubt(item.source, &item.path, tree));
-    reader.doubted.extend(whole.filter_map(|item| Some((item.source.file.as_path(), doubt(item)?))));
+    let uncertainty =
+        |item: &Item| item.uncertainty.or_else(|| startable::uncertainty_of(item.source, &item.path, tree));
+    reader.doubted.extend(whole.filter_map(|item| Some((item.source.file.as_path(), uncertainty(item)?))));
     read_triggers(&items, &mut reader);
     for item in &items {
         read_contents(item, &mut reader);
@@ -114,7 +118,7 @@ fn is_document(item: &Item) -> bool {
     is_whole && has_extension(&item.path, "yaml yml json") || item.source.text.starts_with("#cloud-config")
 }
 
-fn doubt_of(source: &Source, root: &Path) -> Doubt {
+fn uncertainty_of(source: &Source, root: &Path) -> Uncertainty {
     let path = source.file.strip_prefix(root).unwrap_or(&source.file).to_string_lossy().to_lowercase();
     if path
         .split(|letter: char| !letter.is_alphanumeric())
@@ -137,17 +141,20 @@ fn read_triggers(items: &[Item], reader: &mut Reader) {
     let masked = units_after("mask", items);
     let enabled = units_after("enable", items);
     let units = |is_installed: bool| {
-        let own = items.iter().filter(|item| item.is_installed == is_installed);
-        let mut units =
-            unit::merged(own.filter_map(|item| Unit::parse(item.source, &item.path, item.doubt)).collect());
+        let alike = items.iter().filter(|item| item.is_installed == is_installed);
+        let mut units = unit::merged(
+            alike.filter_map(|item| Unit::parse(item.source, &item.path, item.uncertainty)).collect(),
+        );
         // A server that does not run at all would be noticed.
         for unit in units.iter_mut().filter(|unit| !systemd::SERVERS.contains(&unit.name.as_str())) {
             let name = unit.name.trim_end_matches(".service");
             let is_off = masked.contains(&name) || disabled.contains(&name) && unit.is_wanted();
-            unit.doubt = is_off.then_some("a script or a task turns that unit off").or(unit.doubt);
+            unit.uncertainty =
+                is_off.then_some("a script or a task turns that unit off").or(unit.uncertainty);
             let is_enabled = enabled.iter().any(|unit| *unit == name || unit.contains(['$', '\\', '{']));
             if !is_installed && !is_enabled && name.ends_with(".timer") && is_copied(name, items) {
-                unit.doubt = unit.doubt.or(Some("the script that installs the timer does not enable it"));
+                unit.uncertainty =
+                    unit.uncertainty.or(Some("the script that installs the timer does not enable it"));
             }
         }
         units
@@ -160,15 +167,15 @@ fn read_triggers(items: &[Item], reader: &mut Reader) {
     });
     let lacks_cron = disabled.iter().chain(&masked).any(|name| matches!(*name, "cron" | "crond"));
     for item in items {
-        let doubt = item.doubt.or(lacks_cron.then_some("a script or a task turns cron off"));
-        reader.doubting(doubt, |reader| crontab::read(item.source, &item.path, reader));
-        reader.doubting(item.doubt, |reader| super::logrotate::read(item.source, reader));
+        let uncertainty = item.uncertainty.or(lacks_cron.then_some("a script or a task turns cron off"));
+        reader.doubting(uncertainty, |reader| crontab::read(item.source, &item.path, reader));
+        reader.doubting(item.uncertainty, |reader| super::logrotate::read(item.source, reader));
     }
 }
 
 /// Those of the texts in use that are about systemd, without comments.
 fn systemd_lines<'s>(items: &[Item<'s>]) -> impl Iterator<Item = &'s str> {
-    let in_use = items.iter().filter(|item| item.is_installed || item.doubt.is_none());
+    let in_use = items.iter().filter(|item| item.is_installed || item.uncertainty.is_none());
     let texts = in_use
         .map(|item| &item.source.text)
         .filter(|text| text.contains("systemctl ") || text.contains("/systemd/"));
@@ -192,8 +199,8 @@ fn units_after<'s>(verb: &str, items: &[Item<'s>]) -> Vec<&'s str> {
 fn read_contents(item: &Item, reader: &mut Reader) {
     let source = item.source;
     let before = reader.operations.audit_devices.clone();
-    let doubt_before = reader.operations.notes.audit_doubt;
-    reader.doubting(item.doubt, |reader| {
+    let doubt_before = reader.operations.notes.audit_uncertainty;
+    reader.doubting(item.uncertainty, |reader| {
         if TELLING.iter().any(|word| source.text.contains(word)) {
             // Commands of a playbook have no file of their own.
             let is_inline = item.is_installed && item.path == source.file && !source.is_editable;
@@ -210,11 +217,11 @@ fn read_contents(item: &Item, reader: &mut Reader) {
     });
     let operations = &mut *reader.operations;
     if before.is_some() && !item.is_installed {
-        if item.doubt.is_some() {
+        if item.uncertainty.is_some() {
             operations.audit_devices = before;
-            operations.notes.audit_doubt = doubt_before;
+            operations.notes.audit_uncertainty = doubt_before;
         } else if before != operations.audit_devices {
-            operations.notes.audit_doubt =
+            operations.notes.audit_uncertainty =
                 Some("several files enable different devices, and not all may have been run");
         }
     }
@@ -234,12 +241,12 @@ fn read_script(source: &Source, reader: &mut Reader) {
                 source: &text.source,
                 path: path.clone(),
                 is_installed: false,
-                doubt: run.doubt_about(path, text),
+                uncertainty: run.uncertainty_about(path, text),
             })
             .collect();
         let outer = std::mem::replace(&mut reader.machine.files, run.files.clone());
         read_triggers(&items, reader);
         reader.machine.files = outer;
-        reader.record(&run, Trigger::ByHand, &source.place(1));
+        reader.record(&run, Trigger::ByHand, &source.location(1));
     });
 }

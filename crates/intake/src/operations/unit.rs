@@ -1,9 +1,9 @@
 //! A unit of systemd with its drop-ins, and the commands that it runs.
 
 use crate::address::names_the_server;
-use crate::operation_notes::Doubt;
+use crate::operation_notes::Uncertainty;
 use crate::shell::{Certainty, Command, Shell, UNKNOWN, Unset, file_name, has_gap, split, stem};
-use crate::{Placed, Source, release};
+use crate::{Located, Source, release};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
@@ -14,13 +14,13 @@ pub(super) struct Unit {
     pub file: PathBuf,
     /// Whether the unit itself is missing, so that an option that is not set has no default.
     pub is_drop_in: bool,
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
     /// Under keys such as `Service.Restart`.
-    options: Vec<(String, Placed<String>)>,
+    options: Vec<(String, Located<String>)>,
 }
 
 impl Unit {
-    pub fn parse(source: &Source, path: &Path, doubt: Doubt) -> Option<Self> {
+    pub fn parse(source: &Source, path: &Path, uncertainty: Uncertainty) -> Option<Self> {
         let lines = (1..).zip(source.text.trim_start_matches('\u{feff}').lines().map(str::trim));
         let mut lines = lines.filter(|(_, line)| !line.starts_with(['#', ';']));
         let (_, mut section) = lines.find(|(_, line)| !line.is_empty() && !line.starts_with(['{', '$']))?;
@@ -38,13 +38,13 @@ impl Unit {
                     value.extend([" ", lines.next().map_or("", |(_, next)| next)]);
                 }
                 let key = format!("{}.{}", section.trim_matches(['[', ']']), key.trim());
-                options.push((key, Placed { value, place: source.place(number) }));
+                options.push((key, Located { value, location: source.location(number) }));
             }
         }
         let extended = path.parent().and_then(|folder| stem(folder).strip_suffix(".d"));
         let extended = extended.filter(|name| name.ends_with(".service") || name.ends_with(".timer"));
         let name = extended.unwrap_or(stem(path)).to_owned();
-        Some(Self { name, file: source.file.clone(), is_drop_in: extended.is_some(), doubt, options })
+        Some(Self { name, file: source.file.clone(), is_drop_in: extended.is_some(), uncertainty, options })
     }
 
     /// The unit of this name, if this one is its template.
@@ -57,7 +57,7 @@ impl Unit {
     }
 
     /// Of several the last counts.
-    pub fn get(&self, key: &str) -> Option<&Placed<String>> {
+    pub fn get(&self, key: &str) -> Option<&Located<String>> {
         self.all(key).pop()
     }
 
@@ -83,19 +83,19 @@ impl Unit {
     }
 
     /// An empty value drops those before it.
-    pub fn all(&self, key: &str) -> Vec<&Placed<String>> {
+    pub fn all(&self, key: &str) -> Vec<&Located<String>> {
         let mut all: Vec<_> =
             self.options.iter().filter(|(name, _)| name == key).map(|(_, option)| option).collect();
         all.split_off(all.iter().rposition(|option| option.value.is_empty()).map_or(0, |index| index + 1))
     }
 
     /// Those that no empty value has dropped.
-    pub fn directives(&self) -> impl Iterator<Item = (&str, &Placed<String>)> {
+    pub fn directives(&self) -> impl Iterator<Item = (&str, &Located<String>)> {
         let keys: BTreeSet<_> = self.options.iter().map(|(key, _)| key.as_str()).collect();
         keys.into_iter().flat_map(|key| self.all(key).into_iter().map(move |option| (key, option)))
     }
 
-    pub fn command_lines(&self) -> impl Iterator<Item = &Placed<String>> {
+    pub fn command_lines(&self) -> impl Iterator<Item = &Located<String>> {
         ["Service.ExecStartPre", "Service.ExecStart", "Service.ExecStartPost"]
             .into_iter()
             .flat_map(|key| self.all(key))
@@ -108,8 +108,8 @@ impl Unit {
         for option in self.all("Service.Environment") {
             run.variables.load(&split(&option.value).join("\n"));
         }
-        for Placed { value, place } in self.all("Service.EnvironmentFile") {
-            match run.files.find(value.trim_start_matches('-'), &place.file) {
+        for Located { value, location } in self.all("Service.EnvironmentFile") {
+            match run.files.find(value.trim_start_matches('-'), &location.file) {
                 Some(text) => {
                     // systemd drops a line with `export`.
                     let lines = text.source.text.lines().filter(|line| !line.trim().starts_with("export "));
@@ -125,7 +125,7 @@ impl Unit {
                 None => run.variables.unset = Unset::Unknown,
             }
         }
-        for Placed { value, place } in self.command_lines() {
+        for Located { value, location } in self.command_lines() {
             let line = without_specifiers(value.trim_start_matches(['-', '+', '!', ':']));
             let expanded = |word: String| match word.strip_prefix('$') {
                 _ if word.contains(' ') => vec![word.replace("$$", "$")],
@@ -136,7 +136,7 @@ impl Unit {
                 .into_iter()
                 .flat_map(expanded)
                 .collect();
-            run.start(&words, place);
+            run.start(&words, location);
         }
         run
     }
@@ -153,7 +153,7 @@ pub(super) fn merged(parsed: Vec<Unit>) -> Vec<Unit> {
     for drop_in in drop_ins {
         for unit in units.iter_mut().filter(|unit| unit.name == drop_in.name) {
             unit.options.extend(drop_in.options.iter().cloned());
-            unit.doubt = unit.doubt.or(drop_in.doubt);
+            unit.uncertainty = unit.uncertainty.or(drop_in.uncertainty);
         }
         if units.iter().all(|unit| unit.name != drop_in.name) {
             units.push(drop_in);

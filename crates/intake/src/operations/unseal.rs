@@ -1,12 +1,12 @@
 //! Finds the command with which a run unseals a server, unless it needs a person.
 
 use super::setup_commands::initialises;
-use crate::operation_notes::Doubt;
+use crate::operation_notes::Uncertainty;
 use crate::shell::{Certainty, Command, operands};
 
 pub(super) struct Unsealing<'c> {
     pub command: &'c Command,
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
 }
 
 pub(super) fn find(commands: &[Command]) -> Option<Unsealing<'_>> {
@@ -18,16 +18,16 @@ pub(super) fn find(commands: &[Command]) -> Option<Unsealing<'_>> {
         commands.iter().filter(|command| unseals(command)).min_by_key(|command| !command.repeats)
     else {
         let command = commands.iter().find(|command| may_unseal(command))?;
-        return Some(Unsealing { command, doubt: Some("what that program does was not followed") });
+        return Some(Unsealing { command, uncertainty: Some("what that program does was not followed") });
     };
-    let doubt = if command.certainty == Certainty::Doubtful {
+    let uncertainty = if command.certainty == Certainty::Doubtful {
         Some("the files do not decide whether each run reaches the command that unseals")
     } else if !command.repeats && commands.iter().any(initialises) {
         Some("the script may unseal only the server that it has just initialised")
     } else {
         None
     };
-    Some(Unsealing { command, doubt })
+    Some(Unsealing { command, uncertainty })
 }
 
 fn unseals(command: &Command) -> bool {

@@ -4,7 +4,7 @@ use super::rule_files::has_name;
 use crate::address::Address;
 use crate::rules::difference_at;
 use crate::yaml_tree::{self, Node};
-use crate::{Place, Rules, Tree};
+use crate::{Rules, SourceLocation, Tree};
 use serde_json::{Value, json};
 use vaultquake_configcheck::STAND_IN_SECRET;
 use vaultquake_input::client_path::is_in;
@@ -26,7 +26,7 @@ const RECENT: &str = "scrape_protocols fallback_scrape_protocol enable_compressi
 
 pub fn targets(job: &Node) -> impl Iterator<Item = Address> {
     let listed = job.list("static_configs").iter().flat_map(|group| group.list("targets"));
-    listed.map(|target| Address::of(&target.words()))
+    listed.map(|target| Address::of(&target.plain_text()))
 }
 
 pub fn discovers(job: &Node) -> bool {
@@ -36,7 +36,7 @@ pub fn discovers(job: &Node) -> bool {
 /// Lists the targets of `file_sd_configs`, if one of the user's files has them.
 pub fn with_target_files(job: &Node, tree: &Tree) -> Node {
     let groups_of = |pattern: &Node| {
-        let mut named = tree.sources().filter(|source| has_name(&pattern.words(), &source.file));
+        let mut named = tree.sources().filter(|source| has_name(&pattern.plain_text(), &source.file));
         let only = named.next().filter(|_| named.next().is_none() && !pattern.mentions("*"))?;
         let groups = yaml_tree::documents(only).ok()?.pop()?;
         groups.items().first()?.get("targets").map(|_| groups.items().to_vec())
@@ -46,15 +46,15 @@ pub fn with_target_files(job: &Node, tree: &Tree) -> Node {
     let mut listed = job.clone();
     if !groups.is_empty() {
         listed.make_map().retain(|(key, _)| key != "file_sd_configs");
-        listed.entry("static_configs", &job.place).make_list().extend(groups);
+        listed.entry("static_configs", &job.location).make_list().extend(groups);
     }
     listed
 }
 
 /// `None` if it cannot run.
 pub fn for_drills(job: &Node, file: &Node, rules: &mut Rules) -> Option<Value> {
-    if let Some(why) = obstacle(job) {
-        let done = format!("Every node was scraped in place of this job, because {why}.");
+    if let Some(reason) = obstacle(job) {
+        let done = format!("Every node was scraped in place of this job, because {reason}.");
         rules.differences.push(about(job, FileDifference::decisive(done, "what the job scrapes")));
         return None;
     }
@@ -140,7 +140,7 @@ fn nodes(job: &Node, key: &str, discovery: &Node, rules: &Rules) -> Value {
     let wanted = wanted.filter(|wanted| setting("job").is_some() || fits(wanted));
     labels.extend(wanted.or(given.map(String::from)).map(|job| ("job".to_owned(), job)));
     let is_active =
-        |node: &Node| node.words().split(|c: char| !c.is_alphabetic()).any(|word| word == "active");
+        |node: &Node| node.plain_text().split(|c: char| !c.is_alphabetic()).any(|word| word == "active");
     let only_leader = first.is_on("only_leader")
         || ["tags", "names"].into_iter().filter_map(|key| first.get(key)).any(is_active)
         || steps
@@ -199,8 +199,8 @@ pub fn typed(node: &Node) -> Value {
 
 /// Gives a difference the lines of the node.
 pub fn about(node: &Node, difference: FileDifference) -> FileDifference {
-    fn places(node: &Node) -> Vec<&Place> {
-        [&node.place].into_iter().chain(node.children().flat_map(places)).collect()
+    fn locations(node: &Node) -> Vec<&SourceLocation> {
+        [&node.location].into_iter().chain(node.children().flat_map(locations)).collect()
     }
-    difference_at(places(node), difference)
+    difference_at(locations(node), difference)
 }

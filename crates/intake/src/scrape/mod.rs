@@ -15,7 +15,7 @@ use crate::address::{Address, names_the_server};
 use crate::client_path::ServerFiles;
 use crate::rules::{self, difference_at};
 use crate::yaml_tree::{self, Node};
-use crate::{Deployment, FileRole, Place, Rules, Scrape, Source, Tree};
+use crate::{Deployment, FileRole, Rules, Scrape, Source, SourceLocation, Tree};
 use serde_json::{Value, json};
 use vaultquake_model::{FileDifference, RuleExtras, prometheus_duration};
 use vaultquake_rules::details::Property;
@@ -33,9 +33,9 @@ pub(crate) fn configurations<'s>(
         match yaml_tree::documents(source) {
             // Promtail has the same key.
             Ok(documents) => found.extend(documents.into_iter().filter(|file| file.get("clients").is_none())),
-            Err(place) => {
+            Err(location) => {
                 let reason =
-                    format!("{place} is no YAML; render it, and check it with `promtool check config`");
+                    format!("{location} is no YAML; render it, and check it with `promtool check config`");
                 deployment.leave(&source.file, &reason);
             }
         }
@@ -62,7 +62,7 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
     let mut can_run = true;
     for (file, job) in &chosen {
         let written = job::for_drills(job, file, &mut rules);
-        deployment.take(&job.place.file, FileRole::ScrapeConfiguration);
+        deployment.take(&job.location.file, FileRole::ScrapeConfiguration);
         rules.differences.extend(slow_intervals(job, file, &rules).into_iter().chain(undelivered(file)));
         let silent = if configurations.len() == 1 { pages_nobody(file) } else { None };
         deployment.operations.details.saw(Property::NoAlertmanager, silent);
@@ -72,13 +72,13 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
             Some(known) if *known == written => {}
             Some(_) => {
                 let done = "This job did not run, because another has its name.";
-                rules.differences.push(difference_at([&job.place], FileDifference::decisive(done, "it")));
+                rules.differences.push(difference_at([&job.location], FileDifference::decisive(done, "it")));
             }
             None => jobs.push(written),
         }
-        first.get_or_insert(job.place.clone());
+        first.get_or_insert(job.location.clone());
     }
-    if can_run && let Some(place) = first {
+    if can_run && let Some(location) = first {
         rules.labels.insert("job".to_owned(), job::label(&jobs[0]));
         for name in others.iter().filter_map(|(_, job)| job.text("job_name")) {
             if jobs.iter().all(|known| known["job_name"] != name) {
@@ -95,14 +95,14 @@ pub(crate) fn add(configurations: &[Node], tree: &Tree, deployment: &mut Deploym
                 .iter()
                 .any(|step| step.text("target_label") == Some("__name__"))
         };
-        rules.scrape = Some(Scrape { place, for_drills, renames_metrics: chosen.iter().any(renames) });
+        rules.scrape = Some(Scrape { location, for_drills, renames_metrics: chosen.iter().any(renames) });
     } else if let Some(file) = configurations.first()
         && chosen.is_empty()
         && !all.iter().any(|(_, job)| job::discovers(job))
     {
         let done = "Every node was scraped, although no job of this file scrapes one.";
         let difference = FileDifference::decisive(done, "whether your alerts get any metrics");
-        rules.differences.push(difference_at([&file.place_of("scrape_configs")], difference));
+        rules.differences.push(difference_at([&file.location_of("scrape_configs")], difference));
     }
     deployment.rules = Some(rules);
 }
@@ -134,7 +134,7 @@ fn has_known_target(job: &Node, deployment: &Deployment) -> bool {
 
 /// Drills scrape once a second, which hides an interval that is too long for the rules.
 fn slow_intervals(job: &Node, file: &Node, rules: &Rules) -> Option<FileDifference> {
-    let length_ms = |node: &Node| prometheus_duration(&node.words()).map_or(0.0, |span| span.as_ms());
+    let length_ms = |node: &Node| prometheus_duration(&node.plain_text()).map_or(0.0, |span| span.as_ms());
     let alerts = rules::alerts(rules);
     let rates = alerts.iter().map(|alert| &alert.value.expr).filter(|expr| !expr.contains("_over_time"));
     let windows_ms = rates.map(|expr| RuleExtras::default().lookback_ms(expr, 1.0));
@@ -144,16 +144,16 @@ fn slow_intervals(job: &Node, file: &Node, rules: &Rules) -> Option<FileDifferen
     let slow = both.find(|interval| length_ms(interval) > INTERVAL_MAX_MS);
     let slow = slow.or(scrape.filter(|interval| length_ms(interval) >= shortest_ms))?;
     let done = "This interval was shortened, although it is over 2 min or as long as the window of an alert.";
-    Some(difference_at([&slow.place], FileDifference::decisive(done, "whether alerts fire in time")))
+    Some(difference_at([&slow.location], FileDifference::decisive(done, "whether alerts fire in time")))
 }
 
 /// With `remote_write`, another system may evaluate the same rules.
-fn pages_nobody(file: &Node) -> Option<Place> {
+fn pages_nobody(file: &Node) -> Option<SourceLocation> {
     if file.get("alerting").or(file.get("remote_write")).is_some() {
         return None;
     }
     let rule_files = file.get("rule_files")?;
-    Some(rule_files.place.clone())
+    Some(rule_files.location.clone())
 }
 
 fn undelivered(file: &Node) -> Option<FileDifference> {

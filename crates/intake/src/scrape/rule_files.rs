@@ -21,13 +21,13 @@ pub fn keep_loaded(
         file.get("rule_files").is_some() || file.entries().len() > 1 && file.get("remote_write").is_none()
     };
     let Some(file) = configurations.iter().find(evaluates) else { return Vec::new() };
-    let place = file.place_of("rule_files");
+    let index = file.location_of("rule_files");
     let patterns: Vec<_> = configurations.iter().flat_map(|file| file.list("rule_files")).collect();
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     sources.retain(|source| {
         let is_object = source.first_line > 1 || !source.text.lines().any(|line| line.starts_with("groups:"));
         let named: Vec<_> =
-            patterns.iter().filter(|pattern| has_name(&pattern.words(), &source.file)).collect();
+            patterns.iter().filter(|pattern| has_name(&pattern.plain_text(), &source.file)).collect();
         if is_object
             || named.iter().any(|pattern| may_be_in_folder(pattern, source))
             || patterns.iter().any(|pattern| is_installed_as(pattern, source, tree))
@@ -36,22 +36,22 @@ pub fn keep_loaded(
         }
         if named.is_empty() {
             let reason =
-                format!("the `rule_files` of {place} do not name it; add it, or list it under `reviewed`");
+                format!("the `rule_files` of {index} do not name it; add it, or list it under `reviewed`");
             deployment.leave(&source.file, &reason);
         } else {
             let done = format!("{} was loaded, although this names another folder.", source.file.display());
-            doubts.push(difference_at(
-                [&named[0].place],
+            uncertainties.push(difference_at(
+                [&named[0].location],
                 FileDifference::decisive(done, "whether it is there"),
             ));
         }
         !named.is_empty()
     });
     if sources.is_empty() {
-        deployment.take(&place.file, FileRole::ScrapeConfiguration);
-        deployment.operations.details.saw(Property::NoRuleFileLoaded, [place]);
+        deployment.take(&index.file, FileRole::ScrapeConfiguration);
+        deployment.operations.details.saw(Property::NoRuleFileLoaded, [index]);
     }
-    doubts
+    uncertainties
 }
 
 /// Whether the last part of the pattern fits the file, or what its template becomes.
@@ -68,8 +68,8 @@ pub fn has_name(pattern: &str, file: &Path) -> bool {
 
 /// Only a relative pattern can be compared, and only for a file that lies with the configuration.
 fn may_be_in_folder(pattern: &Node, source: &Source) -> bool {
-    let text = pattern.words();
-    let folder = normalised(&pattern.place.file.with_file_name(""));
+    let text = pattern.plain_text();
+    let folder = normalised(&pattern.location.file.with_file_name(""));
     let path = normalised(&source.file);
     text.starts_with('/')
         || text.contains("*/")
@@ -81,9 +81,11 @@ fn may_be_in_folder(pattern: &Node, source: &Source) -> bool {
 fn is_installed_as(pattern: &Node, source: &Source, tree: &Tree) -> bool {
     let name = source.file.file_name().unwrap_or_default().to_string_lossy();
     let others =
-        tree.sources().filter(|other| other.file != pattern.place.file && other.mentions_any(&[&name]));
+        tree.sources().filter(|other| other.file != pattern.location.file && other.mentions_any(&[&name]));
     others.flat_map(|other| other.text.split(&*name).skip(1)).any(|rest| {
         let mut words = rest.lines().take(2).flat_map(|line| line.split([' ', ':', '"', '\'', '=']));
-        words.find(|word| word.contains('/')).is_some_and(|path| has_name(&pattern.words(), path.as_ref()))
+        words
+            .find(|word| word.contains('/'))
+            .is_some_and(|path| has_name(&pattern.plain_text(), path.as_ref()))
     })
 }

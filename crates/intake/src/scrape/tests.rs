@@ -47,7 +47,7 @@ fn a_discovery_becomes_the_nodes() {
 
 #[test]
 fn what_a_drill_would_hide_is_decisive() {
-    for (old, new, words) in [
+    for (old, new, expected) in [
         ("15s", "10m", "interval"),
         ("alertmanagers", "other", "no Alertmanager"),
         ("alert*", "rules/*", "another folder"),
@@ -55,7 +55,7 @@ fn what_a_drill_would_hide_is_decisive() {
     ] {
         let differences = read(old, new).rules.unwrap().differences;
         assert!(
-            differences.iter().any(|entry| entry.can_change_result && entry.done.contains(words)),
+            differences.iter().any(|entry| entry.can_change_result && entry.done.contains(expected)),
             "{new}"
         );
     }

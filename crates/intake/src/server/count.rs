@@ -1,7 +1,7 @@
 //! The number of nodes, as far as the servers' own files show it.
 
 use super::node::Node;
-use crate::{Balancer, Fact, Placed};
+use crate::{Balancer, Fact, Located};
 use std::collections::BTreeSet;
 use vaultquake_configcheck::Address;
 
@@ -9,10 +9,10 @@ use vaultquake_configcheck::Address;
 /// disagrees.
 pub fn count(nodes: &[Node], balancer: Option<&Balancer>) -> Fact<u8> {
     let node = &nodes[0];
-    let of_files = Placed { value: saturated(nodes.len()), place: node.storage.place.clone() };
+    let of_files = Located { value: saturated(nodes.len()), location: node.storage.location.clone() };
     let of_loops = nodes.iter().flat_map(|node| &node.texts).filter_map(|text| text.peers.clone());
     let of_balancer = balancer
-        .and_then(|balancer| Some(Placed { value: balancer.servers?, place: balancer.place.clone() }));
+        .and_then(|balancer| Some(Located { value: balancer.servers?, location: balancer.location.clone() }));
     let counts = nodes.iter().filter_map(count_of_joins).chain(of_loops).chain([of_files]).chain(of_balancer);
     // One file or one address shows nothing, because it may stand for many.
     let counts = counts.filter(|count| count.value > 1 && node.can_have_peers());
@@ -24,16 +24,16 @@ pub fn count(nodes: &[Node], balancer: Option<&Balancer>) -> Fact<u8> {
     let members: BTreeSet<_> = joins.flat_map(|joins| joins.addresses).collect();
     let is_member = |node: &Node| members.iter().any(|address| node.is_at(address));
     if members.len() == usize::from(most.value) && nodes.iter().all(is_member) {
-        Fact::Read(most.value, most.place)
+        Fact::Read(most.value, most.location)
     } else {
         Fact::guessed(
             most.value,
-            format!("{} and the other files suggest it, and none lists every server", most.place),
+            format!("{} and the other files suggest it, and none lists every server", most.location),
         )
     }
 }
 
-fn count_of_joins(node: &Node) -> Option<Placed<u8>> {
+fn count_of_joins(node: &Node) -> Option<Located<u8>> {
     let joins = node.joins().filter(|joins| joins.addresses.len() > 1)?;
     let listed = joins.addresses.len();
     let without_digits = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
@@ -46,7 +46,7 @@ fn count_of_joins(node: &Node) -> Option<Placed<u8>> {
     // An address of another form may be a second name of a listed node. Then an odd number is more likely.
     let adds_itself =
         !is_listed && (advertised.as_ref().is_some_and(is_like_the_others) || listed.is_multiple_of(2));
-    Some(Placed { value: saturated(listed + usize::from(adds_itself)), place: joins.place })
+    Some(Located { value: saturated(listed + usize::from(adds_itself)), location: joins.location })
 }
 
 /// The likeliest number where the files show none, and the reason.

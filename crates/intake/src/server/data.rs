@@ -3,26 +3,26 @@
 
 use super::text::{ServerText, shape};
 use crate::running::options::Section;
-use crate::{CheckProtocol, Facts, Place, Route, Source};
+use crate::{CheckProtocol, Facts, Route, Source, SourceLocation};
 use serde_json::Value;
 
 /// The JSON that the server gets. `None` if the data is no part of a configuration.
-pub fn of_data(data: &Value, place: &Place) -> Option<ServerText> {
+pub fn of_data(data: &Value, location: &SourceLocation) -> Option<ServerText> {
     let text = format!("{data:#}\n");
     shape(&text)?;
-    Some(ServerText::plain(Source::implied(place, text)))
+    Some(ServerText::plain(Source::implied(location, text)))
 }
 
 /// The least with which a server starts on this storage. All other options are the reported ones, or have
 /// their defaults.
-pub fn of_facts(facts: &Facts, place: &Place) -> ServerText {
-    ServerText::plain(Source::implied(place, text(facts, "node", &["peers".to_owned()])))
+pub fn of_facts(facts: &Facts, location: &SourceLocation) -> ServerText {
+    ServerText::plain(Source::implied(location, text(facts, "node", &["peers".to_owned()])))
 }
 
 /// The least configuration for the first node of the drills, once the number of nodes is known.
-pub fn runnable_of_facts(facts: &Facts, place: &Place) -> Source {
+pub fn runnable_of_facts(facts: &Facts, location: &SourceLocation) -> Source {
     let peers: Vec<_> = (1..=facts.node_count()).map(|number| format!("node-{number}")).collect();
-    Source::implied(place, text(facts, "node-1", &peers) + "disable_mlock = true\n")
+    Source::implied(location, text(facts, "node-1", &peers) + "disable_mlock = true\n")
 }
 
 fn text(facts: &Facts, node: &str, peers: &[String]) -> String {

@@ -1,6 +1,6 @@
 //! The stanzas and options in the files of one server, each with its place.
 
-use crate::{Place, Placed, Source};
+use crate::{Located, Source, SourceLocation};
 use vaultquake_input::{Attribute, Hcl};
 
 /// The parsed files, in the order in which the server reads them.
@@ -12,7 +12,7 @@ pub struct Stanza<'n> {
     /// The type, such as `raft`. It is empty if there is none.
     pub kind: String,
     pub body: &'n Hcl,
-    pub place: Place,
+    pub location: SourceLocation,
     source: &'n Source,
 }
 
@@ -27,7 +27,7 @@ impl NodeFiles {
         self.0.iter().map(|(source, body)| Stanza {
             kind: String::new(),
             body,
-            place: source.place(1),
+            location: source.location(1),
             source,
         })
     }
@@ -38,26 +38,28 @@ impl NodeFiles {
             let named = file.entries().into_iter().filter(|entry| entry.name() == name);
             for block in named.flat_map(Attribute::blocks) {
                 let kind = block.kind(name).unwrap_or_default();
-                let place = source.place(block.line);
-                found.push(Stanza { kind, body: block.body, place, source });
+                let location = source.location(block.line);
+                found.push(Stanza { kind, body: block.body, location, source });
             }
         }
         found
     }
 
     /// The last option or stanza with this name at the top level.
-    pub fn get(&self, name: &str) -> Option<Placed<&Hcl>> {
+    pub fn get(&self, name: &str) -> Option<Located<&Hcl>> {
         self.0.iter().rev().find_map(|(source, file)| {
             let entry = file.entries().into_iter().rfind(|entry| entry.name() == name)?;
-            Some(Placed { value: &entry.value, place: source.place(entry.line) })
+            Some(Located { value: &entry.value, location: source.location(entry.line) })
         })
     }
 }
 
 impl<'n> Stanza<'n> {
     /// The options with this key. The last one counts.
-    pub fn options(&self, key: &str) -> Vec<Placed<&'n Hcl>> {
+    pub fn options(&self, key: &str) -> Vec<Located<&'n Hcl>> {
         let named = self.body.entries().into_iter().filter(|entry| entry.key == key);
-        named.map(|entry| Placed { value: &entry.value, place: self.source.place(entry.line) }).collect()
+        named
+            .map(|entry| Located { value: &entry.value, location: self.source.location(entry.line) })
+            .collect()
     }
 }

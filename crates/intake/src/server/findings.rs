@@ -20,8 +20,8 @@ pub fn findings(nodes: &[Node], facts: &Facts, variables: &BTreeSet<String>) -> 
     let mut found: Vec<Finding> = Vec::new();
     for finding in nodes.iter().flat_map(|node| of_check(node, facts, variables)) {
         match found.iter_mut().find(|other| other.code == finding.code && other.what == finding.what) {
-            Some(same) if same.places().ends_with(&finding.places()) => {}
-            Some(same) => same.further_places.extend(finding.places()),
+            Some(same) if same.locations().ends_with(&finding.locations()) => {}
+            Some(same) => same.further_locations.extend(finding.locations()),
             None => found.push(finding),
         }
     }
@@ -48,9 +48,9 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
         variables: variables.clone(),
         has_no_other_variables: false,
         has_other_files: node.is_uncertain(),
-        name_place: Some(Rc::new({
+        name_location: Some(Rc::new({
             let sources = sources.clone();
-            move |at| sources[at.path].place(at.line).to_string()
+            move |at| sources[at.path].location(at.line).to_string()
         })),
     };
     let texts: Vec<_> = texts.collect();
@@ -64,14 +64,15 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
     });
     let guess_of_version = |finding: &Finding| {
         let is_same = |other: &Finding| {
-            (other.code, other.severity, &other.place) == (finding.code, Severity::Error, &finding.place)
+            (other.code, other.severity, &other.location)
+                == (finding.code, Severity::Error, &finding.location)
         };
         let (series, _) =
             is_same(finding).then(|| older.iter().rfind(|(_, found)| !found.iter().any(is_same)))??;
         Some(format!("your version is later than {series}"))
     };
     let in_own_words = |finding: Finding| {
-        let (path, line) = finding.place.as_ref()?;
+        let (path, line) = finding.location.as_ref()?;
         let text = by_name.get(path)?;
         let is_certain = match finding.code {
             Code::SlowFailover if facts.reported_options.is_some() => true,
@@ -94,8 +95,8 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
             Code::SingleAuditDevice => Some(Event::AuditBlocked),
             _ => None,
         };
-        let reworded =
-            Finding::of_harm(finding.code, harm(&finding, node, facts), what).at([text.source.place(*line)]);
+        let reworded = Finding::of_harm(finding.code, harm(&finding, node, facts), what)
+            .at([text.source.location(*line)]);
         if is_certain && counts && !text.guessed_lines.contains(line) {
             Some(Finding {
                 shown_by,

@@ -2,7 +2,7 @@
 
 use super::files::{NodeFiles, Stanza};
 use super::text::ServerText;
-use crate::{AuditDevice, Fact, Place, Placed, SHAMIR};
+use crate::{AuditDevice, Fact, Located, SHAMIR, SourceLocation};
 use std::collections::BTreeSet;
 use std::path::Path;
 use vaultquake_configcheck::Address;
@@ -18,7 +18,7 @@ pub struct Node {
     files: NodeFiles,
     pub config: ServerConfig,
     /// The type of its storage.
-    pub storage: Placed<String>,
+    pub storage: Located<String>,
 }
 
 /// The `retry_join` stanzas of a node.
@@ -27,7 +27,7 @@ pub struct Joins {
     pub addresses: Vec<String>,
     /// Whether no entry is a template or finds nodes through a cloud.
     pub is_complete: bool,
-    pub place: Place,
+    pub location: SourceLocation,
 }
 
 impl Node {
@@ -41,7 +41,7 @@ impl Node {
                     "this is a template, so name the file that a server gets from it"
                 };
                 let reason = format!("{}; {way_out}", error.why);
-                InputError::at(&source.file, source.place(error.line).line, reason)
+                InputError::at(&source.file, source.location(error.line).line, reason)
             })?;
             Ok(ConfigFile { path: source.file.clone(), hcl })
         };
@@ -49,16 +49,19 @@ impl Node {
         let config = adapt_config(&parsed);
         let sources = texts.iter().map(|text| text.source.clone());
         let files = NodeFiles(sources.zip(parsed.into_iter().map(|file| file.hcl)).collect());
-        let storage =
-            files.stanzas("storage").pop().map(|stanza| Placed { value: stanza.kind, place: stanza.place });
-        let storage =
-            storage.unwrap_or_else(|| Placed { value: String::new(), place: texts[0].source.place(1) });
+        let storage = files
+            .stanzas("storage")
+            .pop()
+            .map(|stanza| Located { value: stanza.kind, location: stanza.location });
+        let storage = storage
+            .unwrap_or_else(|| Located { value: String::new(), location: texts[0].source.location(1) });
         let config = config.map_err(|reason| {
             let reason = reason.to_string();
             let listener = files.stanzas("listener").into_iter().find(|_| reason.starts_with("the listener"));
             let seal = files.stanzas("seal").into_iter().find(|_| reason.contains("a seal "));
-            let place = listener.or(seal).map_or_else(|| storage.place.clone(), |stanza| stanza.place);
-            InputError::at(&place.file, place.line, reason)
+            let location =
+                listener.or(seal).map_or_else(|| storage.location.clone(), |stanza| stanza.location);
+            InputError::at(&location.file, location.line, reason)
         })?;
         Ok(Self { texts, files, config, storage })
     }
@@ -88,17 +91,17 @@ impl Node {
         is_in(has_locks, &self.storage.value) || !self.stanzas("ha_storage").is_empty()
     }
 
-    pub fn seal_place(&self) -> Option<Place> {
+    pub fn seal_location(&self) -> Option<SourceLocation> {
         let is_in_force = |stanza: &Stanza| {
             Some(&stanza.kind) == self.config.seal.as_ref() && !stanza.body.is_on("disabled")
         };
-        self.stanzas("seal").into_iter().find(is_in_force).map(|stanza| stanza.place)
+        self.stanzas("seal").into_iter().find(is_in_force).map(|stanza| stanza.location)
     }
 
     /// The type of the seal. Without a stanza, it has the given place.
-    pub fn seal(&self, fallback: Place) -> Fact<String> {
+    pub fn seal(&self, fallback: SourceLocation) -> Fact<String> {
         let kind = self.config.seal.as_deref().unwrap_or(SHAMIR);
-        Fact::Read(kind.to_owned(), self.seal_place().unwrap_or(fallback))
+        Fact::Read(kind.to_owned(), self.seal_location().unwrap_or(fallback))
     }
 
     /// An option at the top level, unless it is a template.
@@ -107,15 +110,15 @@ impl Node {
     }
 
     /// An option of the storage, unless it is a template.
-    pub fn storage_option(&self, key: &str) -> Option<Placed<String>> {
-        let Placed { value, place } = self.stanzas("storage").pop()?.options(key).pop()?;
-        Some(Placed { value: literal(value)?, place })
+    pub fn storage_option(&self, key: &str) -> Option<Located<String>> {
+        let Located { value, location } = self.stanzas("storage").pop()?.options(key).pop()?;
+        Some(Located { value: literal(value)?, location })
     }
 
     /// Where an option with this key stands, at the top level or in the storage or a listener.
-    pub fn place_of(&self, key: &str) -> Option<Place> {
+    pub fn location_of(&self, key: &str) -> Option<SourceLocation> {
         let inner = ["storage", "listener"].into_iter().flat_map(|name| self.stanzas(name));
-        Some(self.files.top_levels().chain(inner).flat_map(|stanza| stanza.options(key)).next()?.place)
+        Some(self.files.top_levels().chain(inner).flat_map(|stanza| stanza.options(key)).next()?.location)
     }
 
     /// Whether `host:port` leads to this node, by its `api_addr`, its listener or its id.
@@ -139,16 +142,16 @@ impl Node {
 
     pub fn joins(&self) -> Option<Joins> {
         let entries = self.stanzas("storage").pop()?.options("retry_join");
-        let place = entries.first()?.place.clone();
+        let location = entries.first()?.location.clone();
         let address = |body: &Hcl| host_and_port(&literal(body.get("leader_api_addr")?)?);
         let all: Vec<_> = entries.iter().flat_map(|entry| entry.value.bodies()).map(address).collect();
         let is_complete = !self.is_uncertain() && !all.is_empty() && all.iter().all(Option::is_some);
         let addresses: Vec<_> = all.into_iter().flatten().collect::<BTreeSet<_>>().into_iter().collect();
-        Some(Joins { addresses, is_complete, place })
+        Some(Joins { addresses, is_complete, location })
     }
 
     /// The devices of the `audit` stanzas, which only OpenBao has.
-    pub fn audit_devices(&self) -> Vec<Placed<AuditDevice>> {
+    pub fn audit_devices(&self) -> Vec<Located<AuditDevice>> {
         let device = |stanza: Stanza| {
             let options = stanza.body.get("options");
             let path = options
@@ -161,7 +164,7 @@ impl Node {
                 ("syslog", _) => AuditDevice::Syslog,
                 _ => AuditDevice::Socket,
             };
-            Some(Placed { value, place: stanza.place })
+            Some(Located { value, location: stanza.location })
         };
         self.stanzas("audit").into_iter().filter_map(device).collect()
     }

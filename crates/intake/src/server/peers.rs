@@ -1,7 +1,7 @@
 //! What only the configurations of all nodes together show.
 
 use super::node::Node;
-use crate::{Place, Placed};
+use crate::{Located, SourceLocation};
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{ConfigOption, ConfigValue};
 use vaultquake_rules::details::{NodeOptions, ServerOptions};
@@ -11,11 +11,11 @@ pub fn describe_nodes(nodes: &[Node], options: &mut ServerOptions, assumptions: 
         .iter()
         .map(|node| NodeOptions {
             id: node.storage_option("node_id"),
-            seal: Placed {
+            seal: Located {
                 value: node.config.seal.clone(),
-                place: node.seal_place().unwrap_or(node.storage.place.clone()),
+                location: node.seal_location().unwrap_or(node.storage.location.clone()),
             },
-            storage_place: node.storage.place.clone(),
+            storage_location: node.storage.location.clone(),
             single_join: single_join(node),
         })
         .collect::<Vec<_>>();
@@ -24,15 +24,15 @@ pub fn describe_nodes(nodes: &[Node], options: &mut ServerOptions, assumptions: 
     for name in
         names.into_iter().filter(|name| values.iter().any(|other| other.get(name) != values[0].get(name)))
     {
-        let first = nodes[0].storage.place.file.display();
+        let first = nodes[0].storage.location.file.display();
         assumptions.push(format!("`{name}` differs between the nodes; the drills use that of {first}."));
         options
             .differing
-            .push((name.to_owned(), nodes.iter().filter_map(|node| node.place_of(name)).collect()));
+            .push((name.to_owned(), nodes.iter().filter_map(|node| node.location_of(name)).collect()));
     }
 }
 
-fn single_join(node: &Node) -> Option<Place> {
+fn single_join(node: &Node) -> Option<SourceLocation> {
     let joins = node.joins().filter(|joins| joins.is_complete)?;
     // An address without a number is usually that of a balancer or a service, which leads to every node.
     let is_of_one_node = |address: &str| {
@@ -41,7 +41,7 @@ fn single_join(node: &Node) -> Option<Place> {
         })
     };
     let others: Vec<_> = joins.addresses.iter().filter(|address| !node.is_at(address)).collect();
-    if matches!(others[..], [only] if is_of_one_node(only)) { Some(joins.place) } else { None }
+    if matches!(others[..], [only] if is_of_one_node(only)) { Some(joins.location) } else { None }
 }
 
 /// `1`, `true` and `"true"` count as the same value, and `false` as none.

@@ -1,6 +1,6 @@
 //! Tells a server's configuration, or a part of one, from the other files that are written in HCL or JSON.
 
-use crate::{Placed, Source};
+use crate::{Located, Source};
 use std::collections::BTreeSet;
 use vaultquake_configcheck::options::{Section, all_types, table};
 use vaultquake_input::client_path::is_in;
@@ -22,7 +22,7 @@ pub struct ServerText {
     /// The names of the files that the template includes.
     pub includes: Vec<String>,
     /// The length of the list over which the template repeats `retry_join`.
-    pub peers: Option<Placed<u8>>,
+    pub peers: Option<Located<u8>>,
     pub assumptions: Vec<String>,
 }
 
@@ -93,9 +93,9 @@ fn opens(line: &str, name: &str) -> bool {
 
 /// A quick test that spares most files the parser.
 pub fn mentions_stanza(text: &str) -> bool {
-    let words = "storage backend listener seal api_addr cluster_addr telemetry service_registration audit \
+    let keywords = "storage backend listener seal api_addr cluster_addr telemetry service_registration audit \
                  disable_mlock lease_ttl log_level cluster_name";
-    words.split_whitespace().any(|word| text.contains(word))
+    keywords.split_whitespace().any(|word| text.contains(word))
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! A command that a script would run, and the reading of its arguments.
 
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use std::collections::BTreeMap;
 use vaultquake_input::shell::{Certainty, file_name, is_shell};
 
@@ -9,7 +9,7 @@ use vaultquake_input::shell::{Certainty, file_name, is_shell};
 pub(crate) struct Command {
     /// Never empty. Wrappers such as `sudo` are gone.
     pub words: Vec<String>,
-    pub place: Place,
+    pub location: SourceLocation,
     pub certainty: Certainty,
     /// Whether it is in a loop that never ends.
     pub repeats: bool,

@@ -1,6 +1,6 @@
 //! Decides `test` and the patterns of `case`, as far as their words are known.
 
-use super::files::Files;
+use super::files::ShellFiles;
 use vaultquake_input::shell::{Certainty, file_name, has_gap};
 
 /// A file with such a name is a setting, and not the trace of an earlier command.
@@ -45,7 +45,7 @@ impl Status {
     }
 }
 
-pub(super) fn test(words: &[&str], files: &Files) -> Status {
+pub(super) fn test(words: &[&str], files: &ShellFiles) -> Status {
     let all = |words: &[&str]| {
         let parts = words.split(|word| matches!(*word, "&&" | "-a"));
         parts.fold(Status::Known(true), |status, part| match part {
@@ -60,7 +60,7 @@ pub(super) fn test(words: &[&str], files: &Files) -> Status {
     alternatives.fold(Status::Known(false), |status, part| status.joined(false, all(part)))
 }
 
-fn comparison(words: &[&str], files: &Files) -> Status {
+fn comparison(words: &[&str], files: &ShellFiles) -> Status {
     match *words {
         ["-f" | "-e" | "-r" | "-x", path]
             if files.get(path).is_some_and(|text| text.certainty == Certainty::Sure) =>

@@ -34,7 +34,7 @@ impl Text {
 }
 
 #[derive(Clone, Default)]
-pub(crate) struct Files<'t> {
+pub(crate) struct ShellFiles<'t> {
     /// The files by their absolute paths on the machine.
     pub placed: BTreeMap<PathBuf, Text>,
     /// The user's files whose path on the machine is not known.
@@ -42,7 +42,7 @@ pub(crate) struct Files<'t> {
     pub working_folder: PathBuf,
 }
 
-impl Files<'_> {
+impl ShellFiles<'_> {
     pub fn absolute(&self, path: &str) -> PathBuf {
         normalised(&Path::new("/").join(&self.working_folder).join(path))
     }

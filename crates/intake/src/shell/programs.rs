@@ -4,7 +4,7 @@ use super::command::{operands, option};
 use super::conditions::{Status, test};
 use super::files::Text;
 use super::state::{Scope, Shell};
-use crate::Place;
+use crate::SourceLocation;
 use vaultquake_input::shell::{Certainty, DATE, OUTPUT, TEXT_MAX, UNKNOWN, file_name};
 
 /// `None` if it is no builtin.
@@ -12,7 +12,7 @@ pub(super) fn builtin(
     shell: &mut Shell,
     program: &str,
     arguments: &[String],
-    place: &Place,
+    location: &SourceLocation,
 ) -> Option<Status> {
     let words: Vec<&str> = arguments.iter().map(String::as_str).collect();
     match (program, &words[..]) {
@@ -65,10 +65,12 @@ pub(super) fn builtin(
             all.drain(..words.first().and_then(|count| count.parse().ok()).unwrap_or(1).min(all.len()));
         }
         ("cd", [folder]) => shell.files.working_folder = shell.files.absolute(folder),
-        ("echo", ["-n", rest @ ..]) => shell.print(shell.text(&rest.join(" "), place)),
-        ("echo", ["-e", rest @ ..]) => shell.print(shell.text(&unescaped(&(rest.join(" ") + "\n")), place)),
-        ("echo", _) => shell.print(shell.text(&(words.join(" ") + "\n"), place)),
-        ("printf", [format, values @ ..]) => shell.print(shell.text(&formatted(format, values), place)),
+        ("echo", ["-n", rest @ ..]) => shell.print(shell.text(&rest.join(" "), location)),
+        ("echo", ["-e", rest @ ..]) => {
+            shell.print(shell.text(&unescaped(&(rest.join(" ") + "\n")), location))
+        }
+        ("echo", _) => shell.print(shell.text(&(words.join(" ") + "\n"), location)),
+        ("printf", [format, values @ ..]) => shell.print(shell.text(&formatted(format, values), location)),
         _ => return None,
     }
     Some(Status::Presumed)
@@ -93,16 +95,16 @@ fn formatted(format: &str, values: &[&str]) -> String {
 }
 
 /// A program that is not known prints a gap.
-pub(super) fn apply(shell: &mut Shell, program: &str, arguments: &[String], place: &Place) {
-    let gap = shell.text(&format!("{OUTPUT}\n"), place);
+pub(super) fn apply(shell: &mut Shell, program: &str, arguments: &[String], location: &SourceLocation) {
+    let gap = shell.text(&format!("{OUTPUT}\n"), location);
     let input = shell.input.take().unwrap_or_else(|| gap.clone());
     let content =
-        |shell: &Shell, path: &str| shell.files.find(path, &place.file).unwrap_or_else(|| gap.clone());
+        |shell: &Shell, path: &str| shell.files.find(path, &location.file).unwrap_or_else(|| gap.clone());
     let has = |flag: &str| arguments.iter().any(|word| word.starts_with(flag));
     match (program, &operands(arguments, "-m -o -g -u --region")[..]) {
-        ("date", _) => shell.print(shell.text(DATE, place)),
+        ("date", _) => shell.print(shell.text(DATE, location)),
         ("basename", [path, suffix]) => {
-            shell.print(shell.text(file_name(path).trim_end_matches(suffix), place))
+            shell.print(shell.text(file_name(path).trim_end_matches(suffix), location))
         }
         ("read", names) => names.iter().for_each(|name| shell.variables.set(name, OUTPUT)),
         ("cat", []) => shell.print(input),

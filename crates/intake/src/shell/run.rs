@@ -5,8 +5,8 @@ use super::conditions::{Status, matches};
 use super::files::{Text, is_script};
 use super::programs;
 use super::state::{Scope, Shell};
-use super::syntax::{Arm, Kind, Pipeline, Statement, Target, is_complete, parse};
-use crate::{Place, Source};
+use super::syntax::{Arm, Pipeline, Statement, StatementKind, Target, is_complete, parse};
+use crate::{Source, SourceLocation};
 use vaultquake_input::shell::{Certainty, OUTPUT, UNKNOWN, Unset, file_name, is_name, is_shell};
 
 const STEPS_MAX: usize = 20_000;
@@ -28,8 +28,8 @@ impl Shell<'_> {
     }
 
     /// Follows a command that no shell has read, such as that of a container.
-    pub fn start(&mut self, words: &[String], place: &Place) {
-        self.in_scope(Scope::Script, |shell| shell.command(words, place));
+    pub fn start(&mut self, words: &[String], location: &SourceLocation) {
+        self.in_scope(Scope::Script, |shell| shell.command(words, location));
     }
 
     fn script(&mut self, script: &Source) -> Status {
@@ -90,11 +90,11 @@ impl Shell<'_> {
         std::mem::replace(&mut self.printed, before)
     }
 
-    fn substituted(&mut self, commands: &str, place: &Place) -> String {
+    fn substituted(&mut self, commands: &str, location: &SourceLocation) -> String {
         // Only the branches inside decide whether the output is known.
         let first_command = self.commands.len();
         let outer = std::mem::take(&mut self.branch);
-        let printed = self.captured(|shell| shell.script(&Source::implied(place, commands.into())));
+        let printed = self.captured(|shell| shell.script(&Source::implied(location, commands.into())));
         self.branch = outer;
         self.commands[first_command..]
             .iter_mut()
@@ -105,11 +105,11 @@ impl Shell<'_> {
         }
     }
 
-    fn fields(&mut self, words: &[String], place: &Place) -> Vec<String> {
+    fn fields(&mut self, words: &[String], location: &SourceLocation) -> Vec<String> {
         let variables = self.variables.clone();
         let is_test = words.first().is_some_and(|word| word == "[[");
         let of_word = |word: &String| {
-            let fields = variables.fields(word, &mut |commands| self.substituted(commands, place));
+            let fields = variables.fields(word, &mut |commands| self.substituted(commands, location));
             if is_test { vec![fields.join(" ")] } else { fields }
         };
         let fields: Vec<String> = words.iter().flat_map(of_word).take(WORDS_MAX).collect();
@@ -117,8 +117,8 @@ impl Shell<'_> {
         fields
     }
 
-    fn word(&mut self, word: &str, place: &Place) -> String {
-        self.fields(&[word.to_owned()], place).join(" ")
+    fn word(&mut self, word: &str, location: &SourceLocation) -> String {
+        self.fields(&[word.to_owned()], location).join(" ")
     }
 
     fn statement(&mut self, statement: &Statement, first_command: usize) -> Status {
@@ -127,7 +127,7 @@ impl Shell<'_> {
 
     fn redirected(
         &mut self,
-        Statement { kind, redirections, place }: &Statement,
+        Statement { kind, redirections, location }: &Statement,
         first_command: usize,
     ) -> Status {
         let mut output = None;
@@ -141,47 +141,49 @@ impl Shell<'_> {
                     let text = self
                         .variables
                         .clone()
-                        .expand(&body.text, false, &mut |commands| self.substituted(commands, place));
+                        .expand(&body.text, false, &mut |commands| self.substituted(commands, location));
                     let is_editable = body.is_editable && text.lines().count() == body.text.lines().count();
                     self.input = Some(Text::sure(Source { text, is_editable, ..body.clone() }));
                 }
                 ("<" | "<<<", Target::Word(word)) => {
-                    let word = self.word(word, place);
+                    let word = self.word(word, location);
                     self.input = if *operator == "<" {
-                        self.files.find(&word, &place.file)
+                        self.files.find(&word, &location.file)
                     } else {
-                        Some(self.text(&word, place))
+                        Some(self.text(&word, location))
                     };
                 }
                 (">&", _) => output = Some("/dev/stderr".into()),
                 (">" | ">>" | "&>" | "&>>", Target::Word(word)) => {
-                    output = Some(self.word(word, place));
+                    output = Some(self.word(word, location));
                     appends = operator.ends_with(">>");
                 }
                 _ => {}
             }
         }
-        let Some(path) = output else { return self.compound(kind, place) };
+        let Some(path) = output else { return self.compound(kind, location) };
         let before = self.printed.take();
-        let status = self.compound(kind, place);
-        let printed = std::mem::replace(&mut self.printed, before).unwrap_or_else(|| self.text("", place));
+        let status = self.compound(kind, location);
+        let printed = std::mem::replace(&mut self.printed, before).unwrap_or_else(|| self.text("", location));
         self.write(&path, printed, appends);
-        for command in self.commands[first_command..].iter_mut().filter(|command| command.place == *place) {
+        for command in
+            self.commands[first_command..].iter_mut().filter(|command| command.location == *location)
+        {
             command.output.get_or_insert_with(|| path.clone());
         }
         status
     }
 
-    fn compound(&mut self, kind: &Kind, place: &Place) -> Status {
+    fn compound(&mut self, kind: &StatementKind, location: &SourceLocation) -> Status {
         match kind {
-            Kind::Words(words) => {
-                let words = self.fields(words, place);
-                return self.command(&words, place);
+            StatementKind::Words(words) => {
+                let words = self.fields(words, location);
+                return self.command(&words, location);
             }
-            Kind::Group(block) => return self.block(block),
-            Kind::Subshell(block) => return self.in_subshell(|shell| shell.block(block)),
-            Kind::Function { name, body } => drop(self.functions.insert(name.clone(), body.clone())),
-            Kind::If { condition, then, otherwise } => {
+            StatementKind::Group(block) => return self.block(block),
+            StatementKind::Subshell(block) => return self.in_subshell(|shell| shell.block(block)),
+            StatementKind::Function { name, body } => drop(self.functions.insert(name.clone(), body.clone())),
+            StatementKind::If { condition, then, otherwise } => {
                 let status = self.block(condition);
                 for (holds, block) in [(true, then), (false, otherwise)] {
                     if status != Status::Known(!holds) && self.leaves.is_none() {
@@ -189,13 +191,13 @@ impl Shell<'_> {
                     }
                 }
             }
-            Kind::Case { word, arms } => self.case(word, arms, place),
-            Kind::While { condition, is_until, body } => {
+            StatementKind::Case { word, arms } => self.case(word, arms, location),
+            StatementKind::While { condition, is_until, body } => {
                 self.in_loop(|shell| shell.repeat(condition, *is_until, body))
             }
-            Kind::For { head, body } => self.in_loop(|shell| {
+            StatementKind::For { head, body } => self.in_loop(|shell| {
                 let all_arguments = ["$@".to_owned()];
-                let items = shell.fields(head.get(2..).unwrap_or(&all_arguments), place);
+                let items = shell.fields(head.get(2..).unwrap_or(&all_arguments), location);
                 let items: Vec<_> =
                     items.iter().take(ROUNDS_MAX).flat_map(|item| shell.files.expand(item)).collect();
                 for item in items.iter().take(ROUNDS_MAX) {
@@ -208,11 +210,11 @@ impl Shell<'_> {
         Status::Presumed
     }
 
-    fn case(&mut self, word: &str, arms: &[Arm], place: &Place) {
-        let word = self.word(word, place);
+    fn case(&mut self, word: &str, arms: &[Arm], location: &SourceLocation) {
+        let word = self.word(word, location);
         let mut certainty = Certainty::Sure;
         for arm in arms {
-            let patterns = self.fields(&arm.patterns, place);
+            let patterns = self.fields(&arm.patterns, location);
             let status = patterns
                 .iter()
                 .fold(Status::Known(false), |status, pattern| status.joined(false, matches(&word, pattern)));
@@ -249,7 +251,7 @@ impl Shell<'_> {
             }
         }
         let is_endless = |statement: &Statement| {
-            let Kind::Words(words) = &statement.kind else { return false };
+            let StatementKind::Words(words) = &statement.kind else { return false };
             words.len() <= 3 && words.iter().any(|word| matches!(&**word, "true" | ":" | "sleep"))
         };
         if !is_until
@@ -260,11 +262,11 @@ impl Shell<'_> {
         }
     }
 
-    fn command(&mut self, words: &[String], place: &Place) -> Status {
-        self.bounded(|shell| shell.dispatch(words, place))
+    fn command(&mut self, words: &[String], location: &SourceLocation) -> Status {
+        self.bounded(|shell| shell.dispatch(words, location))
     }
 
-    fn dispatch(&mut self, words: &[String], place: &Place) -> Status {
+    fn dispatch(&mut self, words: &[String], location: &SourceLocation) -> Status {
         let Some((first, arguments)) = words.split_first() else { return Status::Presumed };
         if let Some((name, value)) =
             first.split_once('=').filter(|(name, _)| is_name(name.trim_end_matches('+')))
@@ -276,7 +278,7 @@ impl Shell<'_> {
             }
             let is_plain = !name.ends_with('+') && !value.starts_with('(');
             self.variables.set(name.trim_end_matches('+'), if is_plain { value } else { UNKNOWN });
-            return self.command(arguments, place);
+            return self.command(arguments, location);
         }
         if let Some(body) = self.functions.remove(first) {
             let first_command = self.commands.len();
@@ -287,23 +289,23 @@ impl Shell<'_> {
             self.commands[first_command..]
                 .iter_mut()
                 .filter(is_passed_on)
-                .for_each(|command| command.place = place.clone());
+                .for_each(|command| command.location = location.clone());
             self.functions.insert(first.clone(), body);
             return status;
         }
         if let Some([script, rest @ ..]) = inline_script(words) {
-            return self.child(&self.text(script, place), rest.get(1..).unwrap_or_default());
+            return self.child(&self.text(script, location), rest.get(1..).unwrap_or_default());
         }
         if let Some(inner) = wrapped(words) {
-            let status = self.command(inner, place);
+            let status = self.command(inner, location);
             self.leaves = self.leaves.or((first == "exec").then_some(Scope::Script));
             return status;
         }
         match (first.as_str(), arguments) {
-            ("eval", _) => self.script(&Source::implied(place, arguments.join(" "))),
+            ("eval", _) => self.script(&Source::implied(location, arguments.join(" "))),
             ("." | "source", [path, ..]) => {
                 let Some(text) =
-                    self.files.find(path, &place.file).filter(|text| text.source.text.trim() != OUTPUT)
+                    self.files.find(path, &location.file).filter(|text| text.source.text.trim() != OUTPUT)
                 else {
                     self.variables.unset = Unset::Unknown;
                     return Status::Presumed;
@@ -313,8 +315,8 @@ impl Shell<'_> {
                     shell.in_scope(Scope::Function, |shell| shell.script(&text.source))
                 })
             }
-            _ => programs::builtin(self, file_name(first), arguments, place)
-                .unwrap_or_else(|| self.program(words, place)),
+            _ => programs::builtin(self, file_name(first), arguments, location)
+                .unwrap_or_else(|| self.program(words, location)),
         }
     }
 
@@ -345,7 +347,7 @@ impl Shell<'_> {
         Status::Presumed
     }
 
-    fn program(&mut self, words: &[String], place: &Place) -> Status {
+    fn program(&mut self, words: &[String], location: &SourceLocation) -> Status {
         let has_shell = is_shell(&words[0]);
         let has_interpreter =
             has_shell || matches!(file_name(&words[0]), "python" | "python3" | "ruby" | "node" | "perl");
@@ -354,8 +356,9 @@ impl Shell<'_> {
         let name = file_name(&words[0]);
         let is_program =
             |text: &Text| text.source.text.trim() != OUTPUT && !matches!(name, "vault" | "bao" | "consul");
-        let found = if is_shell(name) { self.input.take() } else { self.files.find(&words[0], &place.file) }
-            .filter(is_program);
+        let found =
+            if is_shell(name) { self.input.take() } else { self.files.find(&words[0], &location.file) }
+                .filter(is_program);
         if let Some(text) = found.as_ref().filter(|text| has_shell || is_script(name, &text.source.text)) {
             self.scripts.insert(text.source.file.clone());
             return self.child(text, &words[1..]);
@@ -367,13 +370,13 @@ impl Shell<'_> {
             self.variables.values.iter().filter(|(name, value)| matters(name) && !value.is_empty());
         let policy = match words.last().filter(|_| words.windows(2).any(|pair| pair == ["policy", "write"])) {
             Some(file) if file == "-" => self.input.clone(),
-            file => file.and_then(|file| self.files.find(file, &place.file)),
+            file => file.and_then(|file| self.files.find(file, &location.file)),
         };
         let exported = ["VAULT_TOKEN", "BAO_TOKEN"].map(|name| self.variables.exports.get(name));
         let command = Command {
             policy: policy.map(|text| text.source),
             words: words.to_vec(),
-            place: place.clone(),
+            location: location.clone(),
             certainty: self.certainty(),
             lacks_exported_token: exported.iter().flatten().max() == Some(&&false),
             repeats: false,
@@ -386,9 +389,9 @@ impl Shell<'_> {
             if command.is_remote() { words.iter().position(|word| is_shell(word)) } else { None };
         self.commands.push(command);
         if let Some(index) = remote_shell {
-            return self.command(&words[index..], place);
+            return self.command(&words[index..], location);
         }
-        programs::apply(self, name, &words[1..], place);
+        programs::apply(self, name, &words[1..], location);
         match name {
             "sleep" => Status::Known(true),
             UNKNOWN => Status::Open(Certainty::Doubtful),

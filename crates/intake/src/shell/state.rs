@@ -2,9 +2,9 @@
 //! is.
 
 use super::command::Command;
-use super::files::{Files, Text, stem};
+use super::files::{ShellFiles, Text, stem};
 use super::syntax::Statement;
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
@@ -21,7 +21,7 @@ pub(super) enum Scope {
 
 #[derive(Clone, Default)]
 pub(crate) struct Shell<'t> {
-    pub files: Files<'t>,
+    pub files: ShellFiles<'t>,
     pub variables: Variables,
     /// In the order in which they would run. A script that was followed is not among them, but its commands
     /// are.
@@ -50,7 +50,7 @@ pub(crate) struct Shell<'t> {
 
 impl Shell<'_> {
     /// Why a file that the script has written may have no effect, as a clause that can follow "but".
-    pub fn doubt_about(&self, path: &Path, text: &Text) -> Option<&'static str> {
+    pub fn uncertainty_about(&self, path: &Path, text: &Text) -> Option<&'static str> {
         let name = stem(path);
 
         let mut about_it =
@@ -74,8 +74,8 @@ impl Shell<'_> {
         if self.may_have_left.is_some() { Certainty::Doubtful } else { self.branch }
     }
 
-    pub(super) fn text(&self, text: &str, place: &Place) -> Text {
-        Text { source: Source::implied(place, text.to_owned()), certainty: self.certainty() }
+    pub(super) fn text(&self, text: &str, location: &SourceLocation) -> Text {
+        Text { source: Source::implied(location, text.to_owned()), certainty: self.certainty() }
     }
 
     pub(super) fn print(&mut self, text: Text) {

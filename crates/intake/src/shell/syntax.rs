@@ -1,6 +1,6 @@
 //! The statements of a script. What is no shell is skipped.
 
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use std::rc::Rc;
 use vaultquake_input::shell::{Token, tokens};
 
@@ -17,9 +17,9 @@ pub(super) struct Pipeline {
 }
 
 pub(super) struct Statement {
-    pub kind: Kind,
+    pub kind: StatementKind,
     pub redirections: Vec<(&'static str, Target)>,
-    pub place: Place,
+    pub location: SourceLocation,
 }
 
 /// What follows the operator of a redirection.
@@ -28,7 +28,7 @@ pub(super) enum Target {
     Heredoc { body: Source, is_literal: bool },
 }
 
-pub(super) enum Kind {
+pub(super) enum StatementKind {
     Words(Vec<String>),
     Group(Block),
     Subshell(Block),
@@ -132,9 +132,9 @@ impl Parser<'_> {
     }
 
     fn statement(&mut self) -> Statement {
-        let place = self.source.place(self.tokens.get(self.next).map_or(1, |(_, line)| *line));
+        let location = self.source.location(self.tokens.get(self.next).map_or(1, |(_, line)| *line));
         self.depth += 1;
-        let mut kind = self.compound().unwrap_or(Kind::Words(Vec::new()));
+        let mut kind = self.compound().unwrap_or(StatementKind::Words(Vec::new()));
         self.depth -= 1;
         let mut redirections = Vec::new();
         loop {
@@ -142,12 +142,12 @@ impl Parser<'_> {
             if let Some(operator) = operators.into_iter().find(|operator| self.take(operator)) {
                 redirections.extend(self.target().map(|target| (operator, target)));
                 self.next += 1;
-            } else if let Kind::Words(words) = &mut kind
+            } else if let StatementKind::Words(words) = &mut kind
                 && let Some(word) = self.word()
             {
                 words.push(word);
             } else {
-                return Statement { kind, redirections, place };
+                return Statement { kind, redirections, location };
             }
         }
     }
@@ -156,7 +156,7 @@ impl Parser<'_> {
         match self.tokens.get(self.next)?.0.clone() {
             Token::Word(word) => Some(Target::Word(word)),
             Token::Heredoc { body, first_line, is_literal } => {
-                let mut body = Source::implied(&self.source.place(first_line), body);
+                let mut body = Source::implied(&self.source.location(first_line), body);
                 body.indent = self.source.indent;
                 body.is_editable = self.source.is_editable;
                 body.origins = self.source.origins_of(&body.text, first_line);
@@ -166,15 +166,15 @@ impl Parser<'_> {
         }
     }
 
-    fn compound(&mut self) -> Option<Kind> {
+    fn compound(&mut self) -> Option<StatementKind> {
         let is_until = self.peek(0)? == "until";
         Some(if self.depth > DEPTH_MAX {
             self.next = self.tokens.len();
             return None;
         } else if self.take("{") {
-            Kind::Group(self.block_to("}"))
+            StatementKind::Group(self.block_to("}"))
         } else if self.take("(") {
-            Kind::Subshell(self.block_to(")"))
+            StatementKind::Subshell(self.block_to(")"))
         } else if self.take("if") || self.take("elif") {
             let condition = self.block_to("then");
             let then = self.block(&["elif", "else", "fi"]);
@@ -184,22 +184,22 @@ impl Parser<'_> {
                 self.take("else");
                 self.block_to("fi")
             };
-            Kind::If { condition, then, otherwise }
+            StatementKind::If { condition, then, otherwise }
         } else if self.take("while") || self.take("until") {
-            Kind::While { condition: self.block_to("do"), is_until, body: self.block_to("done") }
+            StatementKind::While { condition: self.block_to("do"), is_until, body: self.block_to("done") }
         } else if self.take("for") {
             let head = std::iter::from_fn(|| self.word().filter(|word| word != "do")).collect();
             self.skip(&[";", "\n", "do"]);
-            Kind::For { head, body: self.block_to("done") }
+            StatementKind::For { head, body: self.block_to("done") }
         } else if self.take("case") {
             let word = self.word()?;
             self.skip(&["\n", "in"]);
-            Kind::Case { word, arms: std::iter::from_fn(|| self.arm()).collect() }
+            StatementKind::Case { word, arms: std::iter::from_fn(|| self.arm()).collect() }
         } else if self.take("function") || self.peek(1) == Some("(") && self.peek(2) == Some(")") {
             let name = self.word()?;
             self.take("(");
             self.skip(&[")", "\n"]);
-            Kind::Function { name, body: Rc::new(self.statement()) }
+            StatementKind::Function { name, body: Rc::new(self.statement()) }
         } else {
             return None;
         })

@@ -1,6 +1,6 @@
 //! A key of the file with its value, and the kinds of values that several keys share.
 
-use crate::Place;
+use crate::SourceLocation;
 use serde_json::Value;
 use std::ops::RangeInclusive;
 use std::path::Path;
@@ -11,7 +11,7 @@ use vaultquake_model::Span;
 pub type Result<T> = std::result::Result<T, InputError>;
 
 #[derive(Clone, Copy)]
-pub struct Entry<'f> {
+pub struct SheetEntry<'f> {
     pub path: &'f Path,
     /// The text of the whole file.
     pub text: &'f str,
@@ -19,18 +19,21 @@ pub struct Entry<'f> {
     pub value: &'f Value,
 }
 
-impl<'f> Entry<'f> {
-    pub fn place(self) -> Place {
+impl<'f> SheetEntry<'f> {
+    pub fn location(self) -> SourceLocation {
         let has_key = |line: &str| {
             let pairs = line.split('#').next().unwrap_or_default().split([',', '{']);
             let mut keys = pairs.filter_map(|pair| Some(pair.split_once(':')?.0));
             keys.any(|key| key.trim().trim_matches(['"', '\'']) == self.key)
         };
-        Place { file: self.path.to_owned(), line: self.text.lines().position(has_key).unwrap_or(0) + 1 }
+        SourceLocation {
+            file: self.path.to_owned(),
+            line: self.text.lines().position(has_key).unwrap_or(0) + 1,
+        }
     }
 
     pub fn error(self, reason: impl Into<String>) -> InputError {
-        InputError::at(self.path, self.place().line, reason)
+        InputError::at(self.path, self.location().line, reason)
     }
 
     pub fn must_be(self, form: &str) -> InputError {

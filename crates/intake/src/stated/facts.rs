@@ -1,9 +1,9 @@
 //! Reads the keys that state facts.
 
-use super::entry::{Entry, Result};
+use super::entry::{Result, SheetEntry};
 use crate::{
-    AuditDevice, Backup, BalancerProgram, CheckProtocol, Configuration, Fact, Facts, HealthCheck, Monitoring,
-    Placed, Route, SHAMIR, Safeguard, Safeguards, Unsealer,
+    AuditDevice, Backup, BalancerProgram, CheckProtocol, Configuration, Fact, Facts, HealthCheck, Located,
+    Monitoring, Route, SHAMIR, Safeguard, Safeguards, Unsealer,
 };
 use std::ops::RangeInclusive;
 use std::path::{Path, PathBuf};
@@ -23,10 +23,10 @@ pub const ROUTE_KEYS: [&str; 9] = [
     "closes_connections",
 ];
 
-pub fn facts(file: Entry) -> Result<Facts> {
+pub fn facts(file: SheetEntry) -> Result<Facts> {
     let server = stated(file, "server", server)?;
     let version = match server.clone() {
-        Fact::Stated((_, Some(version)), place) => Fact::Stated(version, place),
+        Fact::Stated((_, Some(version)), location) => Fact::Stated(version, location),
         _ => Fact::Unknown,
     };
     let unsealers = [("people", Unsealer::People), ("program", Unsealer::Program), ("seal", Unsealer::Seal)];
@@ -41,7 +41,7 @@ pub fn facts(file: Entry) -> Result<Facts> {
             Ok(if entry.value == "defaults" { Configuration::Defaults } else { Configuration::Files })
         })?,
         unseal: stated(file, "unseal", |entry| entry.one_of("value", &unsealers))?,
-        restarts: stated(file, "restarts", Entry::flag)?,
+        restarts: stated(file, "restarts", SheetEntry::flag)?,
         route: stated(file, "route", route)?,
         leader_service: None,
         reported_options: None,
@@ -55,32 +55,36 @@ pub fn facts(file: Entry) -> Result<Facts> {
     })
 }
 
-fn safeguards(entry: Entry) -> Result<Safeguards> {
+fn safeguards(entry: SheetEntry) -> Result<Safeguards> {
     let entry = entry.mapping("a mapping such as `{ backup_off_nodes: true }`")?;
     entry.allow_only(&Safeguard::ALL.map(|guard| guard.describe().key))?;
     let mut all = Safeguards::default();
     for guard in Safeguard::ALL {
-        all.add(guard, stated(entry, guard.describe().key, Entry::flag)?);
+        all.add(guard, stated(entry, guard.describe().key, SheetEntry::flag)?);
     }
     Ok(all)
 }
 
-fn stated<'f, T>(file: Entry<'f>, key: &str, read: impl FnOnce(Entry<'f>) -> Result<T>) -> Result<Fact<T>> {
-    Ok(file.optional(key, |entry| Ok(Fact::Stated(read(entry)?, entry.place())))?.unwrap_or_default())
+fn stated<'f, T>(
+    file: SheetEntry<'f>,
+    key: &str,
+    read: impl FnOnce(SheetEntry<'f>) -> Result<T>,
+) -> Result<Fact<T>> {
+    Ok(file.optional(key, |entry| Ok(Fact::Stated(read(entry)?, entry.location())))?.unwrap_or_default())
 }
 
 /// The files that `config` names.
-pub fn configuration_files(entry: Entry) -> Result<Vec<PathBuf>> {
+pub fn configuration_files(entry: SheetEntry) -> Result<Vec<PathBuf>> {
     if entry.value == "defaults" || entry.value == "files" {
         return Ok(Vec::new());
     }
     let folder = entry.path.parent().unwrap_or(Path::new(""));
     let form = "`defaults`, `files`, or the paths of existing files, starting from the folder of this file";
-    let path = |item: Entry| Some(folder.join(item.value.as_str()?)).filter(|path| path.is_file());
+    let path = |item: SheetEntry| Some(folder.join(item.value.as_str()?)).filter(|path| path.is_file());
     entry.items().map(|item| path(item).ok_or_else(|| entry.must_be(form))).collect()
 }
 
-fn server(entry: Entry) -> Result<(Product, Option<String>)> {
+fn server(entry: SheetEntry) -> Result<(Product, Option<String>)> {
     let text = entry.written();
     let (name, version) = text.split_once('@').unzip();
     let name = name.unwrap_or(&text);
@@ -100,23 +104,23 @@ pub fn stanza_types(stanza: &str) -> Vec<&'static str> {
     types.into_iter().collect::<Vec<_>>()
 }
 
-fn stanza_type(entry: Entry) -> Result<String> {
+fn stanza_type(entry: SheetEntry) -> Result<String> {
     let types = stanza_types(entry.key).into_iter().map(|name| (name, name.to_owned()));
     entry.one_of(entry.key, &types.collect::<Vec<_>>())
 }
 
-fn audit(entry: Entry) -> Result<Vec<Placed<AuditDevice>>> {
-    let device = |(item, number): (Entry, usize)| {
+fn audit(entry: SheetEntry) -> Result<Vec<Located<AuditDevice>>> {
+    let device = |(item, number): (SheetEntry, usize)| {
         // The file names no folders, so two files are not claimed to share a disk.
         let file = AuditDevice::File(format!("audit-{number}").into());
         let devices = [file, AuditDevice::Stdout, AuditDevice::Socket, AuditDevice::Syslog];
         let value = item.one_of("audit device", &devices.map(|device| (device.name(), device)))?;
-        Ok(Placed { value, place: entry.place() })
+        Ok(Located { value, location: entry.location() })
     };
     entry.items().filter(|_| entry.value != "none").zip(1..).map(device).collect()
 }
 
-fn monitoring(entry: Entry) -> Result<Monitoring> {
+fn monitoring(entry: SheetEntry) -> Result<Monitoring> {
     if entry.value.is_object() {
         entry.allow_only(&["pages_after"])?;
         return entry.required("pages_after", "2m")?.span().map(Monitoring::PagesAfter);
@@ -125,7 +129,7 @@ fn monitoring(entry: Entry) -> Result<Monitoring> {
     named.map_err(|_| entry.must_be("`none`, `rules`, or a time such as `{ pages_after: 2m }`"))
 }
 
-fn route(entry: Entry) -> Result<Route> {
+fn route(entry: SheetEntry) -> Result<Route> {
     if !entry.value.is_object() {
         let routes = [
             ("direct", Route::Direct),
@@ -149,13 +153,13 @@ fn route(entry: Entry) -> Result<Route> {
     Ok(Route::Balanced { name: "your load balancer".to_owned(), check })
 }
 
-fn health_check(route: Entry, protocol: CheckProtocol) -> Result<HealthCheck> {
-    let time = |entry: Entry| {
+fn health_check(route: SheetEntry, protocol: CheckProtocol) -> Result<HealthCheck> {
+    let time = |entry: SheetEntry| {
         let time =
             Some(entry.span()?).filter(|time| time.as_ms() >= 100.0 && *time <= Span::from_secs(86_400));
         time.ok_or_else(|| entry.must_be("a time from 100ms to 1d"))
     };
-    let threshold = |entry: Entry| entry.count(COUNTS).map(u32::from);
+    let threshold = |entry: SheetEntry| entry.count(COUNTS).map(u32::from);
     let interval = time(route.required("interval", "10s")?)?;
     let unhealthy_after = threshold(route.required("unhealthy_after", "2")?)?;
     Ok(HealthCheck {
@@ -169,23 +173,23 @@ fn health_check(route: Entry, protocol: CheckProtocol) -> Result<HealthCheck> {
         timeout: route.optional("timeout", time)?.unwrap_or(interval),
         unhealthy_after,
         healthy_after: route.optional("healthy_after", threshold)?.unwrap_or(unhealthy_after),
-        fails_open: route.optional("fails_open", Entry::flag)?.unwrap_or(false),
-        closes_connections: route.optional("closes_connections", Entry::flag)?.unwrap_or(false),
+        fails_open: route.optional("fails_open", SheetEntry::flag)?.unwrap_or(false),
+        closes_connections: route.optional("closes_connections", SheetEntry::flag)?.unwrap_or(false),
     })
 }
 
-fn path(entry: Entry) -> Result<String> {
+fn path(entry: SheetEntry) -> Result<String> {
     let is_path = |path: &String| path.starts_with('/') && path.chars().all(|c| c.is_ascii_graphic());
     Some(entry.written()).filter(is_path).ok_or_else(|| entry.must_be("a path such as `/v1/sys/health`"))
 }
 
-fn statuses(entry: Entry) -> Result<Vec<RangeInclusive<u16>>> {
+fn statuses(entry: SheetEntry) -> Result<Vec<RangeInclusive<u16>>> {
     let status = |text: &str| text.trim().parse().ok().filter(|status| (100..600).contains(status));
     let range = |text: &str| {
         let (first, last) = text.split_once('-').unwrap_or((text, text));
         Some(status(first)?..=status(last)?).filter(|range| !range.is_empty())
     };
-    let all = entry.items().map(Entry::written).collect::<Vec<_>>().join(",");
+    let all = entry.items().map(SheetEntry::written).collect::<Vec<_>>().join(",");
     let ranges: Option<_> = all.split(',').map(range).collect();
     ranges.ok_or_else(|| entry.must_be("a list of statuses such as `[200-299, 429]`"))
 }

@@ -13,7 +13,7 @@ pub(crate) use slo_files::add_objectives;
 
 use crate::tree::normalised;
 use crate::{Event, Facts, Promises, TwinSources};
-use entry::{Entry, unknown_word};
+use entry::{SheetEntry, unknown_word};
 use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -73,18 +73,22 @@ pub struct PromisesFile {
 impl PromisesFile {
     /// Takes from `shared` what this file does not say.
     pub(crate) fn or(self, shared: Self) -> Self {
-        let own = self.promises;
+        let promises = self.promises;
         let mut other = shared.promises;
-        other.events_per_month.extend(own.events_per_month);
+        other.events_per_month.extend(promises.events_per_month);
         Self {
             promises: Promises {
-                slo_percent: own.slo_percent.or(other.slo_percent),
+                slo_percent: promises.slo_percent.or(other.slo_percent),
                 slo_file: None,
-                read_latency: if own.read_latency.is_empty() { other.read_latency } else { own.read_latency },
-                failover: own.failover.or(other.failover),
-                rto: own.rto.or(other.rto),
-                rpo: own.rpo.or(other.rpo),
-                time_to_respond: own.time_to_respond.or(other.time_to_respond),
+                read_latency: if promises.read_latency.is_empty() {
+                    other.read_latency
+                } else {
+                    promises.read_latency
+                },
+                failover: promises.failover.or(other.failover),
+                rto: promises.rto.or(other.rto),
+                rpo: promises.rpo.or(other.rpo),
+                time_to_respond: promises.time_to_respond.or(other.time_to_respond),
                 events_per_month: other.events_per_month,
             },
             facts: self.facts.or(shared.facts),
@@ -164,7 +168,7 @@ pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputEr
         };
         InputError::at(path, line as usize, reason)
     })?;
-    let file = Entry { path, text, key: "", value: &Value::Object(keys) };
+    let file = SheetEntry { path, text, key: "", value: &Value::Object(keys) };
     file.allow_only(&KEYS)?;
     if let Some(kind) = file.get("kind").filter(|kind| kind.value != "deployment") {
         return Err(kind.error("this is another kind of file; write `kind: deployment`"));
@@ -174,10 +178,10 @@ pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputEr
             slo_percent: file.optional("slo", slo)?,
             slo_file: None,
             read_latency: file.optional("read_latency", read_latency)?.unwrap_or_default(),
-            failover: file.optional("failover", Entry::span)?,
-            rto: file.optional("rto", Entry::span)?,
-            rpo: file.optional("rpo", Entry::span)?,
-            time_to_respond: file.optional("time_to_respond", Entry::span)?,
+            failover: file.optional("failover", SheetEntry::span)?,
+            rto: file.optional("rto", SheetEntry::span)?,
+            rpo: file.optional("rpo", SheetEntry::span)?,
+            time_to_respond: file.optional("time_to_respond", SheetEntry::span)?,
             events_per_month: file.optional("events_per_month", rates)?.unwrap_or_default(),
         },
         facts: facts::facts(file)?,
@@ -187,22 +191,22 @@ pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputEr
     })
 }
 
-fn slo(entry: Entry) -> Result<f64, InputError> {
+fn slo(entry: SheetEntry) -> Result<f64, InputError> {
     let percent = entry.written().trim_end_matches('%').trim().parse().ok();
     // 0.9995 is meant as a ratio, and as a percentage it would be met by any deployment.
     let percent = percent.filter(|percent| *percent > 1.0 && *percent < 100.0);
     percent.ok_or_else(|| entry.must_be("a percentage above 1 and below 100; write for example `slo: 99.95`"))
 }
 
-fn read_latency(limits: Entry) -> Result<BTreeMap<String, Span>, InputError> {
+fn read_latency(limits: SheetEntry) -> Result<BTreeMap<String, Span>, InputError> {
     let form = "a time for each percentile; write for example `read_latency: { p99: 5ms }`";
     limits.mapping(form)?.allow_only(&Promises::PERCENTILES)?;
     limits.entries().map(|limit| Ok((limit.key.to_owned(), limit.span()?))).collect()
 }
 
-fn rates(rates: Entry) -> Result<BTreeMap<Event, f64>, InputError> {
+fn rates(rates: SheetEntry) -> Result<BTreeMap<Event, f64>, InputError> {
     let form = "an event and a number on each line; write for example `leader-lost: 2` below it";
-    let read = |entry: Entry| {
+    let read = |entry: SheetEntry| {
         let name = entry.key;
         let event = Event::ALL.into_iter().find(|event| event.name() == name);
         let unknown = || entry.error(unknown_word("event", name, &Event::ALL.map(Event::name)));
@@ -213,9 +217,10 @@ fn rates(rates: Entry) -> Result<BTreeMap<Event, f64>, InputError> {
     rates.mapping(form)?.entries().map(read).collect()
 }
 
-fn reviewed(entry: Entry) -> Result<Vec<PathBuf>, InputError> {
+fn reviewed(entry: SheetEntry) -> Result<Vec<PathBuf>, InputError> {
     let folder = entry.path.parent().unwrap_or(Path::new(""));
-    let path =
-        |item: Entry| Some(normalised(&folder.join(item.value.as_str().filter(|path| !path.is_empty())?)));
+    let path = |item: SheetEntry| {
+        Some(normalised(&folder.join(item.value.as_str().filter(|path| !path.is_empty())?)))
+    };
     entry.items().map(|item| path(item).ok_or_else(|| entry.must_be("a list of files and folders"))).collect()
 }

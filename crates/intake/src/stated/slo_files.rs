@@ -1,7 +1,7 @@
 //! Reads the promised availability from files of Sloth and OpenSLO.
 
 use crate::yaml_tree::{Node, documents};
-use crate::{Deployment, FileRole, Placed, Source};
+use crate::{Deployment, FileRole, Located, Source};
 
 const SERVERS: [&str; 3] = ["vault", "openbao", "bao"];
 const DESCRIBING_KEYS: [&str; 7] =
@@ -26,15 +26,15 @@ pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iter
     let promises = &mut deployment.promises;
     let strictest = all.into_iter().max_by(|a, b| a.value.total_cmp(&b.value));
     if promises.slo_percent.is_none()
-        && let Some(Placed { value, place }) = strictest
+        && let Some(Located { value, location }) = strictest
     {
         promises.slo_percent = Some(value);
-        promises.slo_file = Some(place.file);
+        promises.slo_file = Some(location.file);
     }
 }
 
 /// Each objective of the server, in percent. `None` for one that is not clearly about its availability.
-fn objectives(document: &Node) -> Vec<Option<Placed<f64>>> {
+fn objectives(document: &Node) -> Vec<Option<Located<f64>>> {
     let spec = document.get("spec").unwrap_or(document);
     let service = spec.text("service").unwrap_or_default().to_lowercase();
     if !service.split(|character: char| !character.is_alphanumeric()).any(|word| SERVERS.contains(&word)) {
@@ -44,11 +44,11 @@ fn objectives(document: &Node) -> Vec<Option<Placed<f64>>> {
         // The names of alerts and labels can say anything, such as "fast burn".
         let parts = [Some(slo), slo.get("metadata"), slo.get("spec")].into_iter().flatten();
         let described = parts.flat_map(|part| DESCRIBING_KEYS.map(|key| part.get(key))).flatten();
-        let words = described.map(Node::words).collect::<Vec<_>>().join(" ").to_lowercase();
+        let words = described.map(Node::plain_text).collect::<Vec<_>>().join(" ").to_lowercase();
         let mentions = |parts: &[&str]| parts.iter().any(|part| words.contains(part));
         let is_availability = mentions(&OF_AVAILABILITY) && !mentions(&OF_OTHER_MEASURES);
         let value = percent.filter(|percent| is_availability && *percent > 1.0 && *percent < 100.0)?;
-        Some(Placed { value, place: objective.place.clone() })
+        Some(Located { value, location: objective.location.clone() })
     };
     let of_sloth = spec.list("slos").iter().map(|slo| read(slo, slo, slo.number("objective")));
     let of_openslo = spec.list("objectives").iter().map(|objective| {

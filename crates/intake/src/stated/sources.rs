@@ -1,8 +1,8 @@
 //! Reads the keys that name the other sources of a cluster. The files need not exist until a command uses
 //! them.
 
-use super::entry::Entry;
-use crate::{Placed, TwinSources};
+use super::entry::SheetEntry;
+use crate::{Located, TwinSources};
 use std::path::{Path, PathBuf};
 use vaultquake_input::{InputError, at_home, kind_of};
 use vaultquake_model::{Span, UpgradeMethod};
@@ -12,15 +12,15 @@ const UNSEAL_TAKES_MAX: Span = vaultquake_model::Scenario::UNSEAL_TAKES_MAX;
 const NAME_MAX: usize = 64;
 
 impl TwinSources {
-    pub(super) fn read(file: Entry) -> Result<Self, InputError> {
-        let paths = |key| file.get(key).into_iter().flat_map(Entry::items).map(path);
+    pub(super) fn read(file: SheetEntry) -> Result<Self, InputError> {
+        let paths = |key| file.get(key).into_iter().flat_map(SheetEntry::items).map(path);
         Ok(Self {
             cluster_name: file.optional("cluster_name", name)?,
             unseal_takes: file.optional("unseal_takes", unseal_takes)?,
             upgrade_by: file.optional("upgrade_by", |entry| {
                 entry.one_of("way to upgrade", &UpgradeMethod::ALL.map(|method| (method.name(), method)))
             })?,
-            rewrite: file.optional("rewrite", Entry::flag)?,
+            rewrite: file.optional("rewrite", SheetEntry::flag)?,
             files: paths("files").chain(file.get("record").map(path)).collect::<Result<_, _>>()?,
             blueprint: file.optional("blueprint", path)?,
             snapshot: file.optional("snapshot", path)?,
@@ -50,7 +50,7 @@ impl TwinSources {
 }
 
 /// No error quotes the value, which may be the secret itself.
-fn path(entry: Entry) -> Result<Placed<PathBuf>, InputError> {
+fn path(entry: SheetEntry) -> Result<Located<PathBuf>, InputError> {
     let wrong = || {
         entry.must_be(
             "a path, starting from the folder of this file; keys and tokens are named here, never contained",
@@ -67,10 +67,10 @@ fn path(entry: Entry) -> Result<Placed<PathBuf>, InputError> {
     if !value.exists() && text.split([' ', ',']).any(|word| kind_of(word).is_some()) {
         return Err(wrong());
     }
-    Ok(Placed { value, place: entry.place() })
+    Ok(Located { value, location: entry.location() })
 }
 
-fn name(entry: Entry) -> Result<String, InputError> {
+fn name(entry: SheetEntry) -> Result<String, InputError> {
     let is_name =
         |text: &&str| (1..=NAME_MAX).contains(&text.chars().count()) && !text.contains(char::is_control);
     let name = entry.value.as_str().map(str::trim).filter(is_name).map(str::to_owned);
@@ -79,7 +79,7 @@ fn name(entry: Entry) -> Result<String, InputError> {
     })
 }
 
-fn unseal_takes(entry: Entry) -> Result<Span, InputError> {
+fn unseal_takes(entry: SheetEntry) -> Result<Span, InputError> {
     let time = Some(entry.span()?).filter(|time| *time <= UNSEAL_TAKES_MAX);
     time.ok_or_else(|| entry.must_be(&format!("a time of at most {UNSEAL_TAKES_MAX}")))
 }

@@ -20,7 +20,7 @@ fn every_key_is_read() {
     let facts = file.facts;
     assert_eq!(facts.product.known(), Some(&Product::Vault));
     assert_eq!(facts.version.known().unwrap(), "1.21.4");
-    assert_eq!((facts.node_count(), facts.nodes.place().unwrap().line), (5, 11));
+    assert_eq!((facts.node_count(), facts.nodes.location().unwrap().line), (5, 11));
     assert_eq!(facts.audit.known().unwrap()[1].value, AuditDevice::Socket);
     assert_eq!(promises_schema()["properties"].as_object().unwrap().len(), KEYS.len());
 }

@@ -3,7 +3,7 @@
 
 use super::clusters::{Cluster, Site};
 use super::companions::Companions;
-use super::recognise::{File, Kind};
+use super::recognise::{DetectedKind, File};
 use super::scopes::Scopes;
 use super::share::{choices, is_sheet_of, nearness};
 use super::{hints, hosts, servers, statements};
@@ -67,7 +67,7 @@ fn with_facts(
     statements::apply(&stated, &mut cluster, tree)?;
     let mut facts = take(&mut cluster.deployed.facts);
     let nodes = servers::settle(&mut cluster, &mut facts, &stated.facts)?;
-    let Cluster { site, mut deployed, is_plain, doubt } = cluster;
+    let Cluster { site, mut deployed, is_plain, uncertainty } = cluster;
     let installed = take(&mut deployed.installed);
     let variables = take(&mut deployed.variables);
     let found = take(&mut deployed.hosts);
@@ -77,7 +77,7 @@ fn with_facts(
     crate::stated::add_objectives(&mut deployment, files.iter().filter_map(|file| file.source()));
     deployment.twin = stated.twin.clone();
 
-    let trusts_loose = is_plain && doubt.is_none() && !files.iter().any(|file| file.is_foreign());
+    let trusts_loose = is_plain && uncertainty.is_none() && !files.iter().any(|file| file.is_foreign());
     let shown =
         Companions { installed: &installed, loose: &files, trusts_loose, tree }.add_to(&mut deployment);
     deployment.unread.extend(statements::contradicted(&deployment.facts, &shown));
@@ -114,7 +114,7 @@ fn other_environments<'f>(site: &Site, files: &mut Vec<&'f File>) -> Vec<&'f Fil
     let (mut marked, shared): (Vec<&File>, Vec<&File>) =
         files.iter().partition(|file| file.location.environment().is_some());
     let has_production = marked.iter().any(|file| file.location.environment() == Some(PRODUCTION));
-    marked.retain(|file| is_recognised(file) || file.sighting.is_some());
+    marked.retain(|file| is_recognised(file) || file.observation.is_some());
     let all: BTreeSet<_> = marked.iter().filter_map(|file| file.location.environment()).collect();
     // Beside `haproxy.cfg`, a `dev/haproxy.cfg` is not the one in use.
     let shared: HashSet<_> = shared.iter().map(|file| discriminant(&file.kind)).collect();
@@ -127,16 +127,16 @@ fn other_environments<'f>(site: &Site, files: &mut Vec<&'f File>) -> Vec<&'f Fil
 }
 
 fn is_recognised(file: &File) -> bool {
-    !matches!(file.kind, Kind::Text { .. } | Kind::Other)
+    !matches!(file.kind, DetectedKind::Text { .. } | DetectedKind::Other)
 }
 
 /// The variables that the files beside a configuration may set for its server.
 fn add_environment(deployed: &mut Deployed, files: &[&File]) {
-    for source in files.iter().filter(|file| file.sighting.is_some()).filter_map(|file| file.source()) {
+    for source in files.iter().filter(|file| file.observation.is_some()).filter_map(|file| file.source()) {
         let mentions = release::mentions(&source.text);
         deployed.variables.extend(mentions.variables);
         if let Some((seal, line)) = mentions.seal.filter(|(seal, _)| *seal != SHAMIR) {
-            let reason = format!("{} sets it, and the server may get that variable", source.place(line));
+            let reason = format!("{} sets it, and the server may get that variable", source.location(line));
             deployed.facts.seal = take(&mut deployed.facts.seal).or(Fact::guessed(seal.to_owned(), reason));
             deployed.take(&source.file, FileRole::ServerEnvironment);
         }
@@ -151,7 +151,7 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
         name,
         aliases: Vec::new(),
         deployed_by: deployed.by,
-        place: deployed.place,
+        location: deployed.location,
         is_example: deployed.is_example,
         is_on_kubernetes: deployed.is_on_kubernetes,
         files: deployed.files,
@@ -162,8 +162,8 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
             hosts: Vec::new(),
             configurations: nodes.iter().map(sources).collect(),
             config: node.config.clone(),
-            storage_place: node.storage.place.clone(),
-            seal_place: node.seal_place(),
+            storage_location: node.storage.location.clone(),
+            seal_location: node.seal_location(),
         },
         facts,
         findings: deployed.findings,
@@ -204,13 +204,15 @@ fn complete_facts(deployment: &mut Deployment, nodes: &[Node], stated: &Facts, i
     *facts = audit.or(take(facts));
     if deployment.rules.is_none() && facts.monitoring.value() == Some(&Monitoring::Rules) {
         let reason = "it refers to alert rules, and no rule file that can be used was found; add that file";
-        let place = take(&mut facts.monitoring).place().cloned();
-        deployment.unread.extend(place.map(|place| UnreadFile { path: place.file, why: reason.to_owned() }));
+        let location = take(&mut facts.monitoring).location().cloned();
+        deployment
+            .unread
+            .extend(location.map(|location| UnreadFile { path: location.file, reason: reason.to_owned() }));
     }
 }
 
 fn add_details(deployment: &mut Deployment, nodes: &[Node], tree: &Tree) {
-    let mut setting = operations::Setting::of(deployment);
+    let mut setting = operations::ClusterSetting::of(deployment);
     server::describe_nodes(nodes, &mut setting.options, &mut deployment.assumptions);
     client_path::complete(deployment, &mut setting.options);
     operations::add_details(&deployment.facts, &mut deployment.operations, &setting, tree);
@@ -218,7 +220,7 @@ fn add_details(deployment: &mut Deployment, nodes: &[Node], tree: &Tree) {
     let ended_agent = client_path::ended_agent(deployment, tree);
     let details = &mut deployment.operations.details;
     details.saw(Property::AgentExitsAfterLogin, ended_agent.into_iter().flatten());
-    let zoned = nodes.iter().filter(|node| node.place_of(REDUNDANCY_ZONE).is_some());
+    let zoned = nodes.iter().filter(|node| node.location_of(REDUNDANCY_ZONE).is_some());
     details.redundancy_zones =
         zoned.map(|node| node.storage_option(REDUNDANCY_ZONE).map(|zone| zone.value)).collect();
 }
@@ -231,8 +233,10 @@ fn add_findings(deployment: &mut Deployment, nodes: &[Node], variables: &BTreeSe
     crate::kubernetes::complete(deployment);
     deployment.run_rules();
     // What the running cluster has told comes first.
-    deployment.findings.sort_by_key(|finding| finding.place.as_ref().is_none_or(|(_, line)| *line > 0));
-    retain_distinct(&mut deployment.findings, |found| (found.code, found.place.clone(), found.what.clone()));
+    deployment.findings.sort_by_key(|finding| finding.location.as_ref().is_none_or(|(_, line)| *line > 0));
+    retain_distinct(&mut deployment.findings, |found| {
+        (found.code, found.location.clone(), found.what.clone())
+    });
     retain_distinct(&mut deployment.assumptions, String::clone);
 }
 
@@ -242,13 +246,13 @@ fn account_for(deployment: &mut Deployment, files: &[&File], others: &[&File], s
         let reason = "its path names another environment; to use it, name only the files of that environment";
         deployment.leave(&file.path, reason);
     }
-    retain_distinct(&mut deployment.unread, |file| (file.path.clone(), file.why.clone()));
+    retain_distinct(&mut deployment.unread, |file| (file.path.clone(), file.reason.clone()));
     let listed: BTreeSet<_> = deployment.listed_paths().collect();
     let mut left: Vec<_> = files.iter().chain(others).filter(|file| !listed.contains(&file.path)).collect();
     left.sort_by_key(|file| !file.is_foreign());
     let left = left
         .iter()
-        .filter_map(|file| Some(MentioningFile { path: file.path.clone(), kind: file.sighting?.kind() }));
+        .filter_map(|file| Some(MentioningFile { path: file.path.clone(), kind: file.observation?.kind() }));
     deployment.not_understood = left.collect();
 
     let unread = deployment.unread.extract_if(.., |file| stated.has_reviewed(&file.path));

@@ -34,17 +34,17 @@ pub struct Cluster {
     /// Whether the user gives the files of the servers themselves, and nothing that deploys them.
     pub is_plain: bool,
     /// Why the servers may get another configuration, as a clause that can follow "but".
-    pub doubt: Option<String>,
+    pub uncertainty: Option<String>,
 }
 
 impl Cluster {
     pub fn new(deployed: Deployed, root: &Root) -> Self {
         let site = Site {
-            locations: vec![root.locate(&deployed.place.file)],
+            locations: vec![root.locate(&deployed.location.file)],
             variables_of: deployed.environment.clone(),
-            paths: vec![deployed.place.file.clone()],
+            paths: vec![deployed.location.file.clone()],
         };
-        Self { site, deployed, is_plain: false, doubt: None }
+        Self { site, deployed, is_plain: false, uncertainty: None }
     }
 }
 
@@ -53,20 +53,20 @@ struct Peers {
     site: Site,
     /// There is at least one.
     nodes: Vec<Node>,
-    doubt: Option<&'static str>,
+    uncertainty: Option<&'static str>,
 }
 
 /// A configuration that cannot be used.
 pub struct Failure {
     pub site: Site,
-    pub why: Error,
+    pub reason: Error,
 }
 
 pub fn of_drafts(drafts: Vec<Draft>, files: &[File]) -> (Vec<Cluster>, Vec<Failure>) {
     let mut groups: Vec<Peers> = Vec::new();
     let mut failures = Vec::new();
     for draft in drafts {
-        let doubt = draft.doubt();
+        let uncertainty = draft.uncertainty();
         let paths = draft.pieces.iter().map(|piece| piece.text.source.file.clone()).collect();
         let site = Site { locations: vec![draft.location], variables_of: draft.environment, paths };
         match Node::read(draft.pieces.into_iter().map(|piece| piece.text).collect()) {
@@ -76,20 +76,25 @@ pub fn of_drafts(drafts: Vec<Draft>, files: &[File]) -> (Vec<Cluster>, Vec<Failu
                     peers.site.paths.extend(site.paths);
                     peers.nodes.push(node);
                 }
-                None => groups.push(Peers { site, nodes: vec![node], doubt }),
+                None => groups.push(Peers { site, nodes: vec![node], uncertainty }),
             },
-            Err(error) => failures.push(Failure { site, why: error.into() }),
+            Err(error) => failures.push(Failure { site, reason: error.into() }),
         }
     }
-    let foreign = files.iter().find(|file| file.is_foreign()).and_then(|file| file.sighting);
+    let foreign = files.iter().find(|file| file.is_foreign()).and_then(|file| file.observation);
     let foreign =
         foreign.map(|seen| format!("the server may be deployed by {}, which is not read", seen.kind()));
-    let cluster = |Peers { site, nodes, doubt }| {
-        let mut deployed = Deployed::new("a server configuration", nodes[0].storage.place.clone());
+    let cluster = |Peers { site, nodes, uncertainty }| {
+        let mut deployed = Deployed::new("a server configuration", nodes[0].storage.location.clone());
         site.paths.iter().for_each(|path| deployed.take(path, FileRole::ServerConfiguration));
         deployed.configurations = nodes.into_iter().map(|node| node.texts).collect();
         deployed.is_example = site.locations[0].is_example();
-        Cluster { site, deployed, is_plain: true, doubt: foreign.clone().or(doubt.map(str::to_owned)) }
+        Cluster {
+            site,
+            deployed,
+            is_plain: true,
+            uncertainty: foreign.clone().or(uncertainty.map(str::to_owned)),
+        }
     };
     (groups.into_iter().map(cluster).collect(), failures)
 }
@@ -104,7 +109,7 @@ pub fn joined(mut deployed: Vec<Cluster>, plain: Vec<Cluster>) -> Vec<Cluster> {
             for cluster in &mut deployed {
                 cluster.deployed.configurations.clone_from(&only.deployed.configurations);
                 cluster.deployed.files.extend(only.deployed.files.iter().cloned());
-                cluster.doubt = Some("nothing that deploys the server refers to that file".to_owned());
+                cluster.uncertainty = Some("nothing that deploys the server refers to that file".to_owned());
             }
         }
         _ => deployed.extend(plain),

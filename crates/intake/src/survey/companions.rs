@@ -1,10 +1,12 @@
 //! Takes the files that come with a cluster: its balancer, clients, alert rules, units, scripts, snapshots
 //! and logs.
 
-use super::recognise::{File, Kind, of_text};
+use super::recognise::{DetectedKind, File, of_text};
 use crate::address::Address;
 use crate::client_path::ServerFiles;
-use crate::{Balancer, Deployment, Fact, Facts, FileRole, Monitoring, Place, Placed, Route, Source, Tree};
+use crate::{
+    Balancer, Deployment, Fact, Facts, FileRole, Located, Monitoring, Route, Source, SourceLocation, Tree,
+};
 use crate::{balancer, operations, rules, scrape, traefik};
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -33,9 +35,9 @@ impl Companions<'_> {
         for (path, kind) in all.chain(self.loose.iter().map(|file| (&file.path, &file.kind))) {
             match kind {
                 // A link such as `latest.snap` is no second backup.
-                Kind::Snapshot | Kind::AuditLog
+                DetectedKind::Snapshot | DetectedKind::AuditLog
                     if !seen.insert(path.canonicalize().unwrap_or(path.clone())) => {}
-                Kind::Rules(source) => rule_files.push(source.clone()),
+                DetectedKind::Rules(source) => rule_files.push(source.clone()),
                 _ => take(deployment, path, kind),
             }
         }
@@ -43,7 +45,7 @@ impl Companions<'_> {
         crate::client_path::find_templates(deployment, self.installed, self.tree);
 
         let texts = installed.into_iter().filter_map(|(_, kind)| match kind {
-            Kind::Text { source, .. } => Some(source),
+            DetectedKind::Text { source, .. } => Some(source),
             _ => None,
         });
         let loose: Vec<_> = self.loose.iter().filter_map(|file| file.source().cloned()).collect();
@@ -54,9 +56,9 @@ impl Companions<'_> {
         }
         let facts = self.facts(deployment);
         if !deployment.facts.route.is_known()
-            && let Some(place) = facts.route.place()
+            && let Some(location) = facts.route.location()
         {
-            deployment.take(&place.file, FileRole::LoadBalancer);
+            deployment.take(&location.file, FileRole::LoadBalancer);
         }
         facts
     }
@@ -65,18 +67,18 @@ impl Companions<'_> {
         let is_other = deployment.facts.monitoring.known().is_some_and(|kind| *kind != Monitoring::Rules);
         if rule_files.is_empty() || is_other {
             let texts =
-                self.loose.iter().filter(|file| file.sighting.is_some()).filter_map(|file| file.source());
+                self.loose.iter().filter(|file| file.observation.is_some()).filter_map(|file| file.source());
             for configuration in scrape::configurations(texts, deployment) {
-                deployment.take(&configuration.place.file, FileRole::ScrapeConfiguration);
+                deployment.take(&configuration.location.file, FileRole::ScrapeConfiguration);
             }
             return take_rules(deployment, rule_files);
         }
         let texts = self.installed.iter().chain(self.loose.iter().filter_map(|file| file.source()));
         let configurations = scrape::configurations(texts, deployment);
-        let doubts = scrape::keep_loaded(&mut rule_files, &configurations, self.tree, deployment);
+        let uncertainties = scrape::keep_loaded(&mut rule_files, &configurations, self.tree, deployment);
         take_rules(deployment, rule_files);
         if let Some(rules) = &mut deployment.rules {
-            rules.differences.extend(doubts);
+            rules.differences.extend(uncertainties);
         }
         scrape::add(&configurations, self.tree, deployment);
     }
@@ -84,9 +86,9 @@ impl Companions<'_> {
     fn facts(&self, deployment: &Deployment) -> Facts {
         let shown = operations::facts_of(deployment);
         let has_loose_device =
-            shown.audit.value().into_iter().flatten().any(|device| self.doubts(&device.place));
+            shown.audit.value().into_iter().flatten().any(|device| self.is_uncertain(&device.location));
         let rules = deployment.rules.iter().flat_map(|rules| &rules.sources);
-        let rules = rules.map(|source| self.weighed(Fact::Read(Monitoring::Rules, source.place(1))));
+        let rules = rules.map(|source| self.weighed(Fact::Read(Monitoring::Rules, source.location(1))));
         Facts {
             product: self.weighed(shown.product),
             unseal: self.weighed(shown.unseal),
@@ -103,27 +105,27 @@ impl Companions<'_> {
     fn route(&self, deployment: &Deployment) -> Fact<Route> {
         let of_program = deployment.balancer.as_ref().map(|file| {
             let servers = balancer::behaviour(file).map(|behaviour| behaviour.servers).unwrap_or_default();
-            (servers, Placed { value: Route::Program(file.program), place: file.place.clone() })
+            (servers, Located { value: Route::Program(file.program), location: file.location.clone() })
         });
         let of_traefik = || {
             let loose = self.loose.iter().filter_map(|file| file.source());
             let (urls, route) = self.installed.iter().chain(loose).find_map(traefik::route_of_file)?;
             Some((urls.iter().map(|url| Address::of(url)).collect(), route))
         };
-        let Some((servers, Placed { value, place })) = of_program.or_else(of_traefik) else {
+        let Some((servers, Located { value, location })) = of_program.or_else(of_traefik) else {
             return Fact::Unknown;
         };
-        if !self.is_loose(&place) {
+        if !self.is_loose(&location) {
             // The reader that found the file knows how certain it is.
             let is_settled = deployment.facts.route.value() == Some(&value);
-            return if is_settled { Fact::Unknown } else { Fact::Read(value, place) };
+            return if is_settled { Fact::Unknown } else { Fact::Read(value, location) };
         }
         // A balancer refers to the cluster by the addresses of its nodes, or by their names.
         let nodes = ServerFiles::of(&deployment.server).node_addresses();
         let has_address = servers.iter().any(|server| nodes.iter().any(|node| node.is_same_as(server)));
         let has_names =
             deployment.balancer.as_ref().is_some_and(|file| self.trusts_loose && names_all(file, &nodes));
-        let route = Fact::Read(value, place);
+        let route = Fact::Read(value, location);
         if has_address || has_names {
             route
         } else {
@@ -131,16 +133,20 @@ impl Companions<'_> {
         }
     }
 
-    fn is_loose(&self, place: &Place) -> bool {
-        self.loose.iter().any(|file| file.path == place.file)
+    fn is_loose(&self, location: &SourceLocation) -> bool {
+        self.loose.iter().any(|file| file.path == location.file)
     }
 
-    fn doubts(&self, place: &Place) -> bool {
-        !self.trusts_loose && self.is_loose(place)
+    fn is_uncertain(&self, location: &SourceLocation) -> bool {
+        !self.trusts_loose && self.is_loose(location)
     }
 
     fn weighed<T>(&self, fact: Fact<T>) -> Fact<T> {
-        if fact.place().is_some_and(|place| self.doubts(place)) { fact.doubted(UNREFERENCED) } else { fact }
+        if fact.location().is_some_and(|location| self.is_uncertain(location)) {
+            fact.doubted(UNREFERENCED)
+        } else {
+            fact
+        }
     }
 }
 
@@ -157,32 +163,32 @@ fn names_all(balancer: &Balancer, nodes: &[Address]) -> bool {
         && nodes.iter().all(|node| node.host.split('.').next().is_some_and(|host| names.contains(&host)))
 }
 
-fn take(deployment: &mut Deployment, path: &Path, kind: &Kind) {
+fn take(deployment: &mut Deployment, path: &Path, kind: &DetectedKind) {
     let taken_for = match kind {
-        Kind::Snapshot => {
+        DetectedKind::Snapshot => {
             deployment.snapshots.push(path.to_owned());
             FileRole::Snapshot
         }
-        Kind::AuditLog => {
+        DetectedKind::AuditLog => {
             deployment.audit_logs.push(path.to_owned());
             FileRole::AuditLog
         }
-        Kind::Keys if deployment.keys.is_some() => {
+        DetectedKind::Keys if deployment.keys.is_some() => {
             let reason = "another file of keys was taken; put all shares into one file, and name only that";
             return deployment.leave(path, reason);
         }
-        Kind::Keys => {
+        DetectedKind::Keys => {
             deployment.keys = Some(path.to_owned());
             FileRole::Keys
         }
-        Kind::Promises(_) => FileRole::Promises,
-        Kind::Balancer(balancer) => return take_balancer(deployment, path, balancer),
-        Kind::Client(client) => {
+        DetectedKind::Promises(_) => FileRole::Promises,
+        DetectedKind::Balancer(balancer) => return take_balancer(deployment, path, balancer),
+        DetectedKind::Client(client) => {
             deployment.clients.push((**client).clone());
             if client.is_proxy { FileRole::Proxy } else { FileRole::Agent }
         }
-        Kind::Unusable(reason) => return deployment.leave(path, reason),
-        Kind::Rules(_) | Kind::Text { .. } | Kind::Other => return,
+        DetectedKind::Unusable(reason) => return deployment.leave(path, reason),
+        DetectedKind::Rules(_) | DetectedKind::Text { .. } | DetectedKind::Other => return,
     };
     deployment.take(path, taken_for);
 }
@@ -190,9 +196,10 @@ fn take(deployment: &mut Deployment, path: &Path, kind: &Kind) {
 fn take_balancer(deployment: &mut Deployment, path: &Path, balancer: &Balancer) {
     let route = &deployment.facts.route;
     let is_other_route = route.known().is_some_and(|route| *route != Route::Program(balancer.program));
-    if is_other_route && let Some(place) = route.place() {
-        let reason =
-            format!("{place} shows another route; if clients do not use this one, list it under `reviewed`");
+    if is_other_route && let Some(location) = route.location() {
+        let reason = format!(
+            "{location} shows another route; if clients do not use this one, list it under `reviewed`"
+        );
         deployment.leave(path, &reason);
     } else if deployment.balancer.as_ref().is_some_and(|taken| !crate::balancer::are_twins(taken, balancer)) {
         deployment.leave(

@@ -21,10 +21,10 @@ fn below(parent: &Node) -> Option<Deployed> {
 
 fn deployed(data: &Node, parent: &Node) -> Option<Deployed> {
     data.get("listener")?;
-    let text = server::of_data(&data.to_json(), &data.place)?;
+    let text = server::of_data(&data.to_json(), &data.location)?;
     shape(&text.source.text).filter(|shape| shape.has_storage)?;
-    let mut deployed = Deployed::new("a configuration that is given as data", data.place.clone());
-    deployed.take(&data.place.file, FileRole::ServerConfiguration);
+    let mut deployed = Deployed::new("a configuration that is given as data", data.location.clone());
+    deployed.take(&data.location.file, FileRole::ServerConfiguration);
     deployed.configurations = vec![vec![text]];
     if let Some(version) = parent.text("version").filter(|version| Version::parse(version).is_some()) {
         deployed.facts.version = Fact::guessed(version.to_owned(), "it stands beside the configuration");

@@ -17,7 +17,7 @@ pub fn release(site: &Site, files: &[&File], scopes: &Scopes) -> Facts {
     let of_variable = variable
         .and_then(|(product, value, path)| Some((release::of_text(product, &value.to_string())?, path)));
     // In a manifest of another application, an image is that of an Agent.
-    let sources = files.iter().filter(|file| file.sighting.is_some()).filter_map(|file| file.source());
+    let sources = files.iter().filter(|file| file.observation.is_some()).filter_map(|file| file.source());
     let mut sources = sources.filter(|source| !source.text.contains("apiVersion:"));
     let mentioned =
         || sources.find_map(|source| Some((release::mentions(&source.text).release?, &*source.file)));

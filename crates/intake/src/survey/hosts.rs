@@ -21,7 +21,7 @@ pub fn hosts(
     beside: &[&Source],
 ) -> Vec<ServerHost> {
     let facts = &deployment.facts;
-    let place = &deployment.server.storage_place;
+    let location = &deployment.server.storage_location;
     // The user may have named another configuration.
     let has_own = |host: &ServerHost| {
         host.configuration
@@ -31,10 +31,10 @@ pub fn hosts(
     let is_found = !found.is_empty() && found.iter().all(has_own);
     let mut hosts = if is_found { found } else { with_units(deployment, beside) };
     if facts.configuration.value() == Some(&Configuration::Defaults) {
-        let mut process = ServerProcess { is_guessed: true, ..ServerProcess::at(place) };
+        let mut process = ServerProcess { is_guessed: true, ..ServerProcess::at(location) };
         process.supervisor.restart = hosts[0].process.supervisor.restart.take();
         process.differences = std::mem::take(&mut hosts[0].process.differences);
-        let configuration = vec![server::runnable_of_facts(facts, place)];
+        let configuration = vec![server::runnable_of_facts(facts, location)];
         hosts = vec![ServerHost { configuration, process, ..ServerHost::default() }];
     }
     hosts.truncate(facts.node_count().max(1).into());
@@ -53,12 +53,12 @@ pub fn hosts(
             let mut stanza = format!("seal \"{seal}\" {{}}\n");
             if process.variable("SEAL_TYPE") != Some(seal) {
                 let done = "A transit seal stood in for yours, which no configuration shows.";
-                process.note_at(place, FileDifference::minor(done, "the options of your seal"));
+                process.note_at(location, FileDifference::minor(done, "the options of your seal"));
                 process.environment.retain(|name, _| !matches!(&**name, "VAULT_ADDR" | "BAO_ADDR"));
                 stanza = STAND_IN_SEAL.to_owned();
             }
             process.is_guessed = true;
-            configuration.push(Source::implied(place, stanza));
+            configuration.push(Source::implied(location, stanza));
         }
         let disables_mlock = process.variable("DISABLE_MLOCK").cloned().or(node.option("disable_mlock"));
         let locks = !matches!(disables_mlock.as_deref(), Some("true" | "True" | "1"));
@@ -127,7 +127,7 @@ fn note_foreign_name(names: &[String], configuration: &[Source], process: &mut S
 
 fn of_environment_file(source: &Source) -> ServerProcess {
     let mut shell = Shell::default();
-    let mut process = ServerProcess::at(&source.place(1));
+    let mut process = ServerProcess::at(&source.location(1));
     shell.variables.load(&source.text);
     shell.variables.values.iter().for_each(|(name, value)| process.set_variable(name, value));
     process
@@ -140,8 +140,10 @@ fn note_guesses(node: &Node, process: &mut ServerProcess) {
         for (number, line) in (1..).zip(text.source.text.lines()) {
             if text.guessed_lines.contains(&number) && !line.contains("${") {
                 let done = "No file decides this line of the template, so it was guessed.";
-                process
-                    .note_at(&text.source.place(number), FileDifference::decisive(done, "what it becomes"));
+                process.note_at(
+                    &text.source.location(number),
+                    FileDifference::decisive(done, "what it becomes"),
+                );
                 process.is_guessed = true;
             }
         }

@@ -127,11 +127,11 @@ fn advice_says_what_an_apply_does_to_running_nodes() {
         (scale_set("", "roll_instances_when_required = false"), "leaves running machines"),
     ] {
         let deployment = read(&main, &[("boot.sh", if main.contains("boot.sh") { BOOT } else { "" })]);
-        let warning = |place| deployment.operations.notes.edit_warning(place).unwrap_or_default();
-        let places = finding(&deployment, Code::VersionNotPinned).expect(&main).places();
-        assert!(warning(&places[0]).contains(expected), "{main}: {}", warning(&places[0]));
-        assert_eq!(warning(&deployment.server.storage_place), warning(&places[0]));
-        assert_eq!(warning(&deployment.place), "");
+        let warning = |location| deployment.operations.notes.edit_warning(location).unwrap_or_default();
+        let locations = finding(&deployment, Code::VersionNotPinned).expect(&main).locations();
+        assert!(warning(&locations[0]).contains(expected), "{main}: {}", warning(&locations[0]));
+        assert_eq!(warning(&deployment.server.storage_location), warning(&locations[0]));
+        assert_eq!(warning(&deployment.location), "");
     }
     let deployment = read(&plain, &[]);
     assert!(finding(&deployment, Code::BurstableMachines).unwrap().fix.to_string().contains(restarts));

@@ -20,6 +20,7 @@ mod limits;
 #[cfg(test)]
 mod machine_tests;
 mod nodes;
+mod observations;
 mod recognise;
 mod refusal;
 #[cfg(test)]
@@ -27,7 +28,6 @@ mod rule_tests;
 mod scopes;
 mod servers;
 mod share;
-mod sightings;
 mod statements;
 #[cfg(test)]
 mod tests;
@@ -35,12 +35,12 @@ mod walk;
 
 use crate::deployed::Deployed;
 use crate::location::{Location, Root};
-use crate::running::{Record, api_place};
+use crate::running::{Record, api_location};
 use crate::tree::normalised;
-use crate::{Deployment, Edit, FileRole, Place, Source, Tree, deployers, operations};
+use crate::{Deployment, Edit, FileRole, Source, SourceLocation, Tree, deployers, operations};
 use assemble::Context;
 use clusters::{Cluster, Failure, Site};
-use recognise::{File, Kind};
+use recognise::{DetectedKind, File};
 use scopes::Scopes;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -88,9 +88,9 @@ pub fn describe(path: &Path, text: &str) -> Option<vaultquake_model::error::Resu
     let tree = Tree::from_iter([source.clone()]);
     if let Some(deployed) = deployers::find(&tree).first() {
         if let Some(file) =
-            deployed.unread.iter().find(|file| file.why.ends_with(crate::kubernetes::NO_REPLICAS))
+            deployed.unread.iter().find(|file| file.reason.ends_with(crate::kubernetes::NO_REPLICAS))
         {
-            return Some(Err(file.why.clone().into()));
+            return Some(Err(file.reason.clone().into()));
         }
         return Some(Ok(match deployed.files.first().map(|file| file.taken_for) {
             Some(FileRole::KubernetesObjects) if deployed.by == Deployed::STATEFUL_SET => {
@@ -100,10 +100,10 @@ pub fn describe(path: &Path, text: &str) -> Option<vaultquake_model::error::Resu
         }));
     }
     Some(match recognise::of_text(source, false) {
-        Kind::Balancer(_) => Ok("the configuration of a load balancer"),
-        Kind::Client(_) => Ok("the configuration of an Agent or a Proxy"),
-        Kind::Unusable(reason) => Err(reason.into()),
-        Kind::Text { source, .. } => {
+        DetectedKind::Balancer(_) => Ok("the configuration of a load balancer"),
+        DetectedKind::Client(_) => Ok("the configuration of an Agent or a Proxy"),
+        DetectedKind::Unusable(reason) => Err(reason.into()),
+        DetectedKind::Text { source, .. } => {
             // What such a job runs may be in another file.
             let is_backup_job = text.contains("kind: CronJob")
                 && ["backup", "snapshot"].iter().any(|word| text.contains(word));
@@ -209,21 +209,24 @@ fn all_clusters(
     let mut all =
         clusters::joined(deployed.into_iter().map(|found| Cluster::new(found, root)).collect(), plain);
     if all.is_empty() {
-        let doubt = Some("nothing shows how that data becomes a configuration".to_owned());
+        let uncertainty = Some("nothing shows how that data becomes a configuration".to_owned());
         let found = files.iter().filter_map(|file| data::find(file.source()?));
-        all.extend(found.map(|found| Cluster { doubt: doubt.clone(), ..Cluster::new(found, root) }));
+        all.extend(
+            found.map(|found| Cluster { uncertainty: uncertainty.clone(), ..Cluster::new(found, root) }),
+        );
     }
     if all.is_empty()
         && let Some(record) = record
     {
-        let running = Cluster::new(Deployed::new(RUNNING, api_place(&record.address)), root);
+        let running = Cluster::new(Deployed::new(RUNNING, api_location(&record.address)), root);
         let site = Site { locations: vec![Location::default()], ..Site::default() };
         all.push(Cluster { site, is_plain: true, ..running });
     }
     if all.is_empty() {
         let sheets = files.iter().filter(|file| file.promises().is_some_and(|file| file.describes_cluster()));
         all.extend(sheets.map(|file| {
-            let stated = Deployed::new("your sheet of facts", Place { file: file.path.clone(), line: 1 });
+            let stated =
+                Deployed::new("your sheet of facts", SourceLocation { file: file.path.clone(), line: 1 });
             Cluster { is_plain: true, ..Cluster::new(stated, root) }
         }));
     }
@@ -235,7 +238,7 @@ fn all_clusters(
     } else if failures.is_empty() {
         Err(IntakeError::NoServer { seen: refusal::seen(files) })
     } else {
-        Err(IntakeError::BrokenConfiguration(failures.swap_remove(0).why))
+        Err(IntakeError::BrokenConfiguration(failures.swap_remove(0).reason))
     }
 }
 
@@ -245,12 +248,12 @@ fn assemble_all(
     files: &[File],
     context @ Context { root, record, .. }: Context,
 ) -> Result<Vec<Deployment>, InputError> {
-    for Failure { site, why } in failures {
+    for Failure { site, reason } in failures {
         let nearness = |cluster: &Cluster| share::nearness(&site.locations[0], &cluster.site);
         let nearest = clusters.iter().map(nearness).max();
         for cluster in clusters.iter_mut().filter(|cluster| Some(nearness(cluster)) == nearest) {
             let others = site.paths.iter().filter(|path| !cluster.site.paths.contains(path));
-            others.for_each(|path| cluster.deployed.leave(path, why.to_string()));
+            others.for_each(|path| cluster.deployed.leave(path, reason.to_string()));
         }
     }
     let mut sites: Vec<&Site> = clusters.iter().map(|cluster| &cluster.site).collect();

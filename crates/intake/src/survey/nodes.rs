@@ -1,7 +1,7 @@
 //! Finds the texts of server configurations, and puts those together that one server reads.
 
 use super::content::has_ending;
-use super::recognise::{File, Kind};
+use super::recognise::{DetectedKind, File};
 use super::scopes::Scopes;
 use crate::Source;
 use crate::embedded::embedded;
@@ -38,7 +38,7 @@ pub struct Draft {
 
 impl Draft {
     /// Why the server may get another configuration.
-    pub fn doubt(&self) -> Option<&'static str> {
+    pub fn uncertainty(&self) -> Option<&'static str> {
         if !self.pieces.iter().all(|piece| piece.is_literal) {
             return Some("nothing shows how that text reaches a server");
         }
@@ -125,19 +125,23 @@ fn combine(pieces: &[&Piece]) -> (Vec<Draft>, Vec<Piece>) {
     let is_own = |piece: &Piece| owns.iter().any(|main| std::ptr::eq(*main, piece));
     let mut drafts = Vec::new();
     let mut used = BTreeSet::new();
-    for own in &owns {
+    for node_variables in &owns {
         let fits = |piece: &&Piece| {
-            piece.location.environment().is_none_or(|name| Some(name) == own.location.environment())
+            piece
+                .location
+                .environment()
+                .is_none_or(|name| Some(name) == node_variables.location.environment())
         };
         let shared: Vec<_> = pieces.iter().copied().filter(|piece| !is_own(piece)).filter(fits).collect();
-        let seals = shared.iter().chain([own]).filter(|piece| piece.shape.has_seal).count();
+        let seals = shared.iter().chain([node_variables]).filter(|piece| piece.shape.has_seal).count();
         // Elsewhere, files with several seals are alternatives, of which nothing shows the one in use.
         let is_read = |piece: &Piece| is_read_whole || seals < 2 || !piece.shape.has_seal;
         let is_shared =
             |piece: &Piece| is_read(piece) && shared.iter().any(|other| std::ptr::eq(*other, piece));
-        let read = (0..pieces.len()).filter(|at| std::ptr::eq(pieces[*at], *own) || is_shared(pieces[*at]));
+        let read = (0..pieces.len())
+            .filter(|at| std::ptr::eq(pieces[*at], *node_variables) || is_shared(pieces[*at]));
         let read: Vec<_> = read.collect();
-        drafts.push(draft(own, read.iter().map(|at| pieces[*at]).collect()));
+        drafts.push(draft(node_variables, read.iter().map(|at| pieces[*at]).collect()));
         used.extend(read);
     }
     (drafts, (0..pieces.len()).filter(|at| !used.contains(at)).map(|at| pieces[at].clone()).collect())
@@ -156,13 +160,13 @@ fn pieces_of(file: &File, scopes: &Scopes) -> Vec<Piece> {
     let mut pieces = Vec::new();
     for (candidate, container) in candidates {
         let is_whole = container != in_file;
-        let own = if is_whole { Variables::new() } else { script_variables(&source.text) };
-        for (environment, mut text) in renderings(&candidate, &file.location, scopes, &own) {
+        let variables = if is_whole { Variables::new() } else { script_variables(&source.text) };
+        for (environment, mut text) in renderings(&candidate, &file.location, scopes, &variables) {
             let Some(shape) = shape(&text.source.text) else { continue };
             let is_literal = is_whole && text.source.text == candidate.text;
             // The tools that render a template drop its mark.
             text.has_byte_order_mark =
-                is_literal && matches!(file.kind, Kind::Text { has_byte_order_mark: true, .. });
+                is_literal && matches!(file.kind, DetectedKind::Text { has_byte_order_mark: true, .. });
             pieces.push(Piece {
                 text,
                 location: file.location.clone(),

@@ -1,8 +1,8 @@
 //! Says what the files hold instead of a deployment.
 
 use super::content::has_ending;
-use super::recognise::{File, Kind};
-use super::sightings::Sighting;
+use super::observations::Observation;
+use super::recognise::{DetectedKind, File};
 use crate::address::names_the_server;
 use crate::yaml_tree;
 use std::collections::BTreeMap;
@@ -11,13 +11,13 @@ use vaultquake_model::counted;
 const KINDS_SHOWN: usize = 4;
 
 pub fn seen(files: &[File]) -> String {
-    let mut by_kind: BTreeMap<Sighting, Vec<&File>> = BTreeMap::new();
+    let mut by_kind: BTreeMap<Observation, Vec<&File>> = BTreeMap::new();
     for file in files {
-        if let Some(kind) = recognised_as(&file.kind).map(Sighting::Other).or(file.sighting) {
+        if let Some(kind) = recognised_as(&file.kind).map(Observation::Other).or(file.observation) {
             by_kind.entry(kind).or_default().push(file);
         }
     }
-    let line = |(kind, files): (&Sighting, &Vec<&File>)| {
+    let line = |(kind, files): (&Observation, &Vec<&File>)| {
         let is_named = |file: &&&File| file.location.parts().any(names_the_server);
         let first = files.iter().find(is_named).unwrap_or(&files[0]);
         let cause = error_in(first).map(|error| format!(" ({error})")).unwrap_or_default();
@@ -36,30 +36,30 @@ pub fn seen(files: &[File]) -> String {
 
 fn error_in(file: &File) -> Option<String> {
     match &file.kind {
-        Kind::Unusable(reason) => Some(reason.clone()),
-        Kind::Text { source, .. } if has_ending(&file.path, "json tfstate") => {
+        DetectedKind::Unusable(reason) => Some(reason.clone()),
+        DetectedKind::Text { source, .. } if has_ending(&file.path, "json tfstate") => {
             let error = serde_json::from_str::<serde::de::IgnoredAny>(&source.text).err()?;
             Some(format!("line {} is not valid JSON", error.line()))
         }
-        Kind::Text { source, .. } if has_ending(&file.path, "yaml yml") => {
+        DetectedKind::Text { source, .. } if has_ending(&file.path, "yaml yml") => {
             Some(format!("line {} is not valid YAML", yaml_tree::documents(source).err()?.line))
         }
         _ => None,
     }
 }
 
-fn recognised_as(kind: &Kind) -> Option<&'static str> {
+fn recognised_as(kind: &DetectedKind) -> Option<&'static str> {
     Some(match kind {
-        Kind::Snapshot => "a snapshot",
-        Kind::AuditLog => "an audit log",
-        Kind::Keys => "keys",
-        Kind::Promises(_) => {
+        DetectedKind::Snapshot => "a snapshot",
+        DetectedKind::AuditLog => "an audit log",
+        DetectedKind::Keys => "keys",
+        DetectedKind::Promises(_) => {
             "a sheet that states neither `storage` nor `config`, so answer one of those questions in it"
         }
-        Kind::Balancer(_) => "a load balancer",
-        Kind::Client(_) => "an Agent or a Proxy",
-        Kind::Rules(_) => "alert rules",
-        Kind::Unusable(_) => "a file that cannot be used",
-        Kind::Text { .. } | Kind::Other => return None,
+        DetectedKind::Balancer(_) => "a load balancer",
+        DetectedKind::Client(_) => "an Agent or a Proxy",
+        DetectedKind::Rules(_) => "alert rules",
+        DetectedKind::Unusable(_) => "a file that cannot be used",
+        DetectedKind::Text { .. } | DetectedKind::Other => return None,
     })
 }

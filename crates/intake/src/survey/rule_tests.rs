@@ -1,7 +1,7 @@
 //! Every rule of the registry with its fixture, and with edits that must change no certain finding.
 
 use super::fixtures::{FOLDER, Files, Fixture};
-use crate::{Code, Finding, Harm, Place};
+use crate::{Code, Finding, Harm, SourceLocation};
 use proptest::prelude::*;
 use proptest::sample::{Index, select};
 use regex_lite::Regex;
@@ -50,12 +50,13 @@ fn fixture(code: Code) -> Fixture {
 }
 
 fn shown(finding: &Finding) -> String {
-    let short = |Place { file, line }| {
-        Place { file: if line == 0 { file } else { file.file_name().unwrap().into() }, line }.to_string()
+    let short = |SourceLocation { file, line }| {
+        SourceLocation { file: if line == 0 { file } else { file.file_name().unwrap().into() }, line }
+            .to_string()
     };
-    let places = finding.places().into_iter().map(short).collect::<Vec<_>>().join(", ");
+    let locations = finding.locations().into_iter().map(short).collect::<Vec<_>>().join(", ");
     let guesses: String = finding.guesses.iter().map(|guess| format!("only if: {guess}\n")).collect();
-    format!("{:?} at {places}\n{}\n{guesses}advice: {}\n", finding.harm, finding.what, finding.fix)
+    format!("{:?} at {locations}\n{}\n{guesses}advice: {}\n", finding.harm, finding.what, finding.fix)
 }
 
 #[test]

@@ -28,8 +28,8 @@ impl Scopes {
     fn files(&self, location: &Location, environment: Option<&str>) -> Vec<&VariableFile> {
         let holds = |(other, _): &&(Location, VariableFile)| match (label(other), environment) {
             (None, _) => true,
-            (Some(own), Some(wanted)) => own == wanted,
-            (Some(own), None) => environment_in(&own) == location.environment(),
+            (Some(scope), Some(wanted)) => scope == wanted,
+            (Some(scope), None) => environment_in(&scope) == location.environment(),
         };
         let mut files: Vec<_> = self.0.iter().filter(holds).collect();
         files.sort_by_key(|(other, file)| {

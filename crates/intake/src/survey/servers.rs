@@ -3,7 +3,7 @@
 use super::clusters::Cluster;
 use super::statements::contradicted;
 use crate::server::{self, Node, ServerText};
-use crate::{AuditDevice, Configuration, Fact, Facts, Placed, SHAMIR, UnreadFile, Unsealer};
+use crate::{AuditDevice, Configuration, Fact, Facts, Located, SHAMIR, UnreadFile, Unsealer};
 use vaultquake_input::InputError;
 use vaultquake_model::{Product, Version};
 
@@ -15,13 +15,13 @@ use vaultquake_model::{Product, Version};
 pub fn settle(cluster: &mut Cluster, facts: &mut Facts, stated: &Facts) -> Result<Vec<Node>, InputError> {
     let deployed = &mut cluster.deployed;
     let read: Result<Vec<Node>, _> = deployed.configurations.iter().cloned().map(Node::read).collect();
-    let mut nodes = read.unwrap_or_else(|why| {
+    let mut nodes = read.unwrap_or_else(|reason| {
         let path = deployed.configurations[0][0].source.file.clone();
-        deployed.unread.push(UnreadFile { path, why: why.to_string() });
+        deployed.unread.push(UnreadFile { path, reason: reason.to_string() });
         Vec::new()
     });
     if let Some(node) = nodes.first() {
-        fill(facts, node, cluster.doubt.as_deref());
+        fill(facts, node, cluster.uncertainty.as_deref());
     }
     deployed.unread.extend(contradicted(stated, facts));
     let usual = Facts {
@@ -37,9 +37,9 @@ pub fn settle(cluster: &mut Cluster, facts: &mut Facts, stated: &Facts) -> Resul
             let reason = "no configuration with this storage was found";
             facts.configuration = Fact::guessed(Configuration::Defaults, reason);
         }
-        let reported = if facts.reported_options.is_some() { facts.configuration.place() } else { None };
-        let place = reported.or(facts.storage.place()).unwrap_or(&deployed.place);
-        nodes = vec![Node::read(vec![server::of_facts(facts, place)])?];
+        let reported = if facts.reported_options.is_some() { facts.configuration.location() } else { None };
+        let location = reported.or(facts.storage.location()).unwrap_or(&deployed.location);
+        nodes = vec![Node::read(vec![server::of_facts(facts, location)])?];
     }
     let seal = facts.seal.value().filter(|seal| *seal != SHAMIR).cloned();
     if nodes[0].config.seal != seal {
@@ -49,22 +49,23 @@ pub fn settle(cluster: &mut Cluster, facts: &mut Facts, stated: &Facts) -> Resul
 }
 
 /// A reader that has set one of these facts knows more than the text shows, also where it only guesses.
-fn fill(facts: &mut Facts, node: &Node, doubt: Option<&str>) {
-    fn set<T>(fact: &mut Fact<T>, read: Fact<T>, doubt: Option<&str>) {
+fn fill(facts: &mut Facts, node: &Node, uncertainty: Option<&str>) {
+    fn set<T>(fact: &mut Fact<T>, read: Fact<T>, uncertainty: Option<&str>) {
         if fact.value().is_none() {
-            *fact = doubt.into_iter().fold(read, Fact::doubted);
+            *fact = uncertainty.into_iter().fold(read, Fact::doubted);
         }
     }
-    let doubt = doubt.or(node.is_uncertain().then_some("the files do not decide every part of that text"));
+    let uncertainty =
+        uncertainty.or(node.is_uncertain().then_some("the files do not decide every part of that text"));
     let doubt_of = |stanza: &str| {
         let has_stand_in = |text: &ServerText| text.has_guess_about(&[stanza]);
-        doubt.or(node.texts.iter().any(has_stand_in).then_some("that line has a placeholder"))
+        uncertainty.or(node.texts.iter().any(has_stand_in).then_some("that line has a placeholder"))
     };
-    let Placed { value: storage, place } = node.storage.clone();
-    let beginning = node.texts[0].source.place(1);
-    set(&mut facts.storage, Fact::Read(storage, place), doubt_of("storage").or(doubt_of("backend")));
+    let Located { value: storage, location } = node.storage.clone();
+    let beginning = node.texts[0].source.location(1);
+    set(&mut facts.storage, Fact::Read(storage, location), doubt_of("storage").or(doubt_of("backend")));
     set(&mut facts.seal, node.seal(beginning.clone()), doubt_of("seal").or(doubt_of("disabled")));
-    set(&mut facts.configuration, Fact::Read(Configuration::Files, beginning), doubt);
+    set(&mut facts.configuration, Fact::Read(Configuration::Files, beginning), uncertainty);
 }
 
 pub fn unsealer(facts: &Facts) -> Fact<Unsealer> {
@@ -91,7 +92,7 @@ pub fn unsealer(facts: &Facts) -> Fact<Unsealer> {
 
 /// Adds the `audit` stanzas. OpenBao takes audit devices through its API only if it is old, or if an option
 /// allows it.
-pub fn audit_devices(facts: &Facts, node: &Node) -> Fact<Vec<Placed<AuditDevice>>> {
+pub fn audit_devices(facts: &Facts, node: &Node) -> Fact<Vec<Located<AuditDevice>>> {
     let has_files = facts.configuration.value() == Some(&Configuration::Files);
     if facts.product.value() != Some(&Product::OpenBao) || !has_files {
         return facts.audit.clone();
@@ -100,15 +101,15 @@ pub fn audit_devices(facts: &Facts, node: &Node) -> Fact<Vec<Placed<AuditDevice>
     let allows_api = version.is_some_and(|version| version.numbers < [2, 3, 2])
         || node.option("unsafe_allow_api_audit_creation").is_some_and(|value| value != "false");
     let declared = node.audit_devices();
-    let Some(place) = declared.first().map(|device| device.place.clone()) else {
+    let Some(location) = declared.first().map(|device| device.location.clone()) else {
         // A device that an older version enabled stays.
         let none = Fact::guessed(Vec::new(), "the configuration has no `audit` stanza");
         return facts.audit.clone().or(if allows_api { Fact::Unknown } else { none });
     };
     let devices = match facts.audit.clone() {
-        Fact::Unknown => Fact::Read(declared, place),
+        Fact::Unknown => Fact::Read(declared, location),
         enabled if allows_api => enabled.map(|enabled| [enabled, declared].concat()),
-        _ => Fact::Read(declared, place),
+        _ => Fact::Read(declared, location),
     };
     if facts.configuration.is_known() { devices } else { devices.doubted("that configuration is a guess") }
 }

@@ -16,12 +16,14 @@ pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Resul
     if !stated.configuration_files.is_empty() {
         let named: Vec<_> = stated.configuration_files.iter().map(|path| normalised(path)).collect();
         let replaced = deployed.configurations.iter().flatten().next().filter(|text| {
-            cluster.doubt.is_none() && !text.is_uncertain && !named.contains(&normalised(&text.source.file))
+            cluster.uncertainty.is_none()
+                && !text.is_uncertain
+                && !named.contains(&normalised(&text.source.file))
         });
         if let Some(text) = replaced {
             let reason = "it has a configuration, and `config` names another; if that is the right one, list \
                        this file under `reviewed`";
-            deployed.unread.push(UnreadFile { path: text.source.file.clone(), why: reason.to_owned() });
+            deployed.unread.push(UnreadFile { path: text.source.file.clone(), reason: reason.to_owned() });
         }
         let mut texts = Vec::new();
         for path in &stated.configuration_files {
@@ -39,7 +41,7 @@ pub fn apply(stated: &PromisesFile, cluster: &mut Cluster, tree: &Tree) -> Resul
         }
     }
     if stated.facts.configuration.value() == Some(&Configuration::Files) {
-        cluster.doubt = None;
+        cluster.uncertainty = None;
     }
     // This finding only repeats a fact, and its rule derives it again from the stated value.
     if corrections(&stated.facts, &deployed.facts)
@@ -61,12 +63,12 @@ fn corrections(stated: &Facts, found: &Facts) -> impl Iterator<Item = (SheetRow,
 /// The files in which something else was read than the user states.
 pub fn contradicted(stated: &Facts, found: &Facts) -> Vec<UnreadFile> {
     let file = |(stated, found): (SheetRow, SheetRow)| {
-        let place = found.place?;
+        let location = found.location?;
         let reason = format!(
             "line {} gives `{}`, and {} states `{}`",
-            place.line, found.statement?, stated.place?, stated.statement?
+            location.line, found.statement?, stated.location?, stated.statement?
         );
-        Some(UnreadFile { path: place.file, why: reason + UnreadFile::AFTER_A_CONTRADICTION })
+        Some(UnreadFile { path: location.file, reason: reason + UnreadFile::AFTER_A_CONTRADICTION })
     };
     corrections(stated, found).filter_map(file).collect()
 }

@@ -9,12 +9,12 @@ use vaultquake_model::Product;
 
 const LISTENER: &str = "listener \"tcp\" {\n  address = \"0.0.0.0:8200\"\n  tls_disable = true\n}\n";
 
-fn node(own: u8, joins: &[u8]) -> String {
+fn node(number: u8, joins: &[u8]) -> String {
     let join = |peer: &u8| format!("  retry_join {{ leader_api_addr = \"http://vault-{peer}:8200\" }}\n");
     let joins: String = joins.iter().map(join).collect();
     format!(
-        "storage \"raft\" {{\n  path = \"/data\"\n  node_id = \"n{own}\"\n{joins}}}\n{LISTENER}\
-         api_addr = \"http://vault-{own}:8200\"\ncluster_addr = \"http://vault-{own}:8201\"\ndisable_mlock = true\n"
+        "storage \"raft\" {{\n  path = \"/data\"\n  node_id = \"n{number}\"\n{joins}}}\n{LISTENER}\
+         api_addr = \"http://vault-{number}:8200\"\ncluster_addr = \"http://vault-{number}:8201\"\ndisable_mlock = true\n"
     )
 }
 
@@ -194,7 +194,7 @@ fn environments_and_examples_are_never_mixed() {
 
     let broken = sound() + "}";
     let left = one(&[("a/vault.hcl", &sound()), ("b/vault.hcl", &broken), ("b/p.yaml", "slo: 99")]);
-    assert!(left.promises.slo_percent.is_none() && left.unread[0].why.contains("b/vault.hcl:15"));
+    assert!(left.promises.slo_percent.is_none() && left.unread[0].reason.contains("b/vault.hcl:15"));
 }
 
 #[test]
@@ -239,7 +239,7 @@ fn embedded_configurations_keep_their_lines() {
     for (name, text, line) in
         [("a.sh", &script, 3), ("user-data", &cloud_init, 4), ("compose.yaml", &compose, 6)]
     {
-        assert_eq!(one(&[(name, text)]).server.storage_place.line, line, "{name}");
+        assert_eq!(one(&[(name, text)]).server.storage_location.line, line, "{name}");
     }
     let deployment = one(&[("compose.yaml", &compose)]);
     assert_eq!(deployment.facts.product.known(), Some(&Product::OpenBao));
@@ -375,7 +375,7 @@ fn a_balancer_is_read_only_if_it_leads_to_these_servers() {
 #[test]
 fn neither_a_large_file_nor_a_linked_folder_is_passed_over() {
     let large = BALANCER.to_owned() + &"# a remark\n".repeat(100_000);
-    assert!(one(&[("vault.hcl", &sound()), ("haproxy.cfg", &large)]).unread[0].why.contains("1 MiB"));
+    assert!(one(&[("vault.hcl", &sound()), ("haproxy.cfg", &large)]).unread[0].reason.contains("1 MiB"));
 
     let folder = folder(&[("env/vault.hcl", &*sound()), ("common/haproxy.cfg", BALANCER)]);
     std::os::unix::fs::symlink("../common", folder.path().join("env/lb")).unwrap();
@@ -396,10 +396,10 @@ fn a_traefik_beside_the_servers_is_their_route() {
 fn a_statement_does_not_contradict_a_file_in_silence() {
     let never = ("backup.cron", "0 * * * * root vault operator raft snapshot save /b/$(date +%s).snap\n");
     let unread = |sheet| one(&[("vault.hcl", &sound()), never, ("vaultquake.yaml", sheet)]).unread;
-    assert!(unread("backup_every: 1h")[0].why.contains("gives `backup_every: never`"));
-    assert!(unread("seal: awskms")[0].why.contains("gives `seal: shamir`"));
-    assert!(unread("nodes: 5")[0].why.contains("gives `nodes: 3`"));
-    assert!(unread("storage: consul")[0].why.contains("gives `storage: raft`"));
+    assert!(unread("backup_every: 1h")[0].reason.contains("gives `backup_every: never`"));
+    assert!(unread("seal: awskms")[0].reason.contains("gives `seal: shamir`"));
+    assert!(unread("nodes: 5")[0].reason.contains("gives `nodes: 3`"));
+    assert!(unread("storage: consul")[0].reason.contains("gives `storage: raft`"));
     assert!(unread("backup_every: 1h\nreviewed: backup.cron\nstorage: raft").is_empty());
 }
 

@@ -26,12 +26,12 @@ pub fn fill(text: &str, result: &mut ServerText) {
             continue;
         }
         result.guessed_lines.insert(number);
-        let place = result.source.place(number);
+        let location = result.source.location(number);
         let Some((filled, gaps)) = fill_line(line, has_certificate) else {
             result.is_uncertain = true;
             result
                 .assumptions
-                .push(format!("{place}: no file shows what this line becomes, so it is left out."));
+                .push(format!("{location}: no file shows what this line becomes, so it is left out."));
             lines.push(
                 line.chars()
                     .filter(|c| matches!(c, '{' | '}'))
@@ -45,9 +45,9 @@ pub fn fill(text: &str, result: &mut ServerText) {
                 Some(value) => {
                     result
                         .assumptions
-                        .push(format!("{place}: no file decides `{key}`, so it is taken as `{value}`."));
+                        .push(format!("{location}: no file decides `{key}`, so it is taken as `{value}`."));
                 }
-                None => push_new(&mut unknown, place.line),
+                None => push_new(&mut unknown, location.line),
             }
         }
         lines.push(filled);

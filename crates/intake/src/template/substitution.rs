@@ -43,7 +43,7 @@ pub fn substitute(source: &Source, variables: &Variables, braces: Braces) -> Ser
     for (tag, piece) in split(&source.text, braces) {
         let is_active = !blocks.contains(&true);
         let line_ends = piece.matches('\n').count();
-        let place = source.place(line);
+        let location = source.location(line);
         line += line_ends;
         match tag {
             Tag::Text if is_active => {
@@ -54,7 +54,8 @@ pub fn substitute(source: &Source, variables: &Variables, braces: Braces) -> Ser
             Tag::Begin => {
                 blocks.push(false);
                 result.is_uncertain = true;
-                let sentence = format!("{place}: this is not evaluated, so its first branch is read once.");
+                let sentence =
+                    format!("{location}: this is not evaluated, so its first branch is read once.");
                 result.assumptions.push(sentence);
             }
             Tag::Else => blocks.last_mut().into_iter().for_each(|is_over| *is_over = true),

@@ -16,15 +16,15 @@ pub(crate) fn filled(source: &Source, rendered: &Value) -> ServerText {
     let Some(text) = rendered.rendered() else {
         return ServerText { is_uncertain: true, ..ServerText::plain(source.clone()) };
     };
-    let mut result = ServerText::plain(text.source(&source.place(1)));
+    let mut result = ServerText::plain(text.source(&source.location(1)));
     if !source.is_editable && result.source.text.lines().count() == source.text.lines().count() {
         result.source.origins.clone_from(&source.origins);
     }
-    result.is_uncertain = rendered.doubt.is_some();
+    result.is_uncertain = rendered.uncertainty.is_some();
     let file = source.file.display();
     result
         .assumptions
-        .extend(rendered.doubt.iter().map(|reason| format!("{file} may give another text: {reason}.")));
+        .extend(rendered.uncertainty.iter().map(|reason| format!("{file} may give another text: {reason}.")));
     fill(&result.source.text.replace(UNKNOWN, &GAP.to_string()), &mut result);
     result
 }

@@ -80,7 +80,7 @@ fn repeated_and_included_lines_keep_their_places() {
     let mut found = Vec::new();
     for ServerText { source, .. } in &texts {
         let lines = (1..).zip(source.text.lines()).filter(|(_, line)| !line.is_empty());
-        found.extend(lines.map(|(number, line)| format!("{} {line}", source.place(number))));
+        found.extend(lines.map(|(number, line)| format!("{} {line}", source.location(number))));
     }
     assert_eq!(found, ["t:2 a = 1", "t:2 a = 2", "t:5 b = 1", "i:2 c = 1"]);
 }
@@ -120,6 +120,6 @@ proptest! {
     ]), 0..40)) {
         let source = rendered(&pieces.concat(), &json!({ "a": ["{{ a }}", "é"] })).source;
 let lines = |text: &str| text.split('\n').count();
-prop_assert_eq!(source.place(lines(&source.text)).line, lines(&pieces.concat()));
+prop_assert_eq!(source.location(lines(&source.text)).line, lines(&pieces.concat()));
     }
 }

@@ -45,7 +45,7 @@ pub struct Evaluator<'e> {
 impl Evaluator<'_> {
     pub fn value(&self, expression: &Expression) -> Value {
         let value = within_budget(|| self.unplaced(expression));
-        if value.place.is_some() { value } else { value.placed(self.lines.place(expression)) }
+        if value.location.is_some() { value } else { value.placed(self.lines.location(expression)) }
     }
 
     fn unplaced(&self, expression: &Expression) -> Value {
@@ -75,24 +75,24 @@ impl Evaluator<'_> {
 
     fn object(&self, object: &Object) -> Value {
         let mut entries = Entries::new();
-        let mut doubt = None;
+        let mut uncertainty = None;
         for (key, item) in object.iter() {
             let key = match key {
                 ObjectKey::Ident(name) => name.as_str().into(),
                 ObjectKey::Expression(key) => self.value(key),
             };
             let Some(name) = key.text() else { return Value::default() };
-            doubt = doubt.or(key.any_doubt());
+            uncertainty = uncertainty.or(key.any_uncertainty());
             entries.insert(name, self.value(item.expr()));
         }
-        Value::from(entries).doubted(&doubt)
+        Value::from(entries).doubted(&uncertainty)
     }
 
     fn conditional(&self, conditional: &Conditional) -> Value {
         let condition = self.value(&conditional.cond_expr);
         let branches = [&conditional.false_expr, &conditional.true_expr];
         match condition.parsed::<bool>() {
-            Some(holds) => self.value(branches[usize::from(holds)]).doubted(&condition.any_doubt()),
+            Some(holds) => self.value(branches[usize::from(holds)]).doubted(&condition.any_uncertainty()),
             None if condition.is_error() => condition,
             None => Value::unknown_from(&branches.map(|branch| self.value(branch))),
         }
@@ -107,7 +107,7 @@ impl Evaluator<'_> {
 
     fn comprehension(&self, each: &ForExpr) -> Option<Value> {
         let collection = self.value(&each.intro.collection_expr);
-        let mut doubt = collection.doubt.clone();
+        let mut uncertainty = collection.uncertainty.clone();
         let mut groups = BTreeMap::<String, Vec<Value>>::new();
         let Some(pairs) = collection.pairs() else { return Some(Value::unknown_from(&[collection])) };
         for pair in pairs {
@@ -116,10 +116,10 @@ impl Evaluator<'_> {
             }
             let inner = self.in_loop(each.intro.key_var.as_ref(), &each.intro.value_var, pair);
             let condition = each.cond.as_ref().map_or(true.into(), |filter| inner.value(&filter.expr));
-            doubt = doubt.or(condition.any_doubt());
+            uncertainty = uncertainty.or(condition.any_uncertainty());
             if condition.parsed()? {
                 let key = each.key_expr.as_ref().map_or("".into(), |key| inner.value(key));
-                doubt = doubt.or(key.any_doubt());
+                uncertainty = uncertainty.or(key.any_uncertainty());
                 groups.entry(key.text()?).or_default().push(inner.value(&each.value_expr));
             }
         }
@@ -130,7 +130,7 @@ impl Evaluator<'_> {
         } else {
             Value::map(groups.into_iter().filter_map(|(key, mut group)| Some((key, group.pop()?))))
         };
-        Some(result.doubted(&doubt))
+        Some(result.doubted(&uncertainty))
     }
 
     fn traversal(&self, traversal: &Traversal) -> Value {
@@ -192,12 +192,12 @@ impl Evaluator<'_> {
             ("filebase64", [path]) => functions::call("base64encode", &[self.file(path)]),
             ("fileexists", [path]) if path.text().is_some() => {
                 let is_missing = self.file(path).is_unknown();
-                let doubt = if is_missing {
+                let uncertainty = if is_missing {
                     Some("it depends on a file that is not among yours".into())
                 } else {
                     None
                 };
-                Value::from(!is_missing).doubted(&path.any_doubt()).doubted(&doubt)
+                Value::from(!is_missing).doubted(&path.any_uncertainty()).doubted(&uncertainty)
             }
             ("fileset", [folder, pattern]) => self.fileset(folder, pattern).unwrap_or_default(),
             ("templatefile", [path, variables]) => self.template(&self.file(path), variables),
@@ -215,12 +215,16 @@ impl Evaluator<'_> {
         let mut names = self.scope.names_in(&format!("{}/{inner}", folder.text()?));
         names.retain(|name| name.strip_prefix(start).is_some_and(|rest| rest.ends_with(end)));
         let set = Value::from(Data::Set(names.iter().map(|name| format!("{inner}{name}").into()).collect()));
-        if names.is_empty() { None } else { Some(set.doubted(&folder.doubt).doubted(&pattern.doubt)) }
+        if names.is_empty() {
+            None
+        } else {
+            Some(set.doubted(&folder.uncertainty).doubted(&pattern.uncertainty))
+        }
     }
 
     pub fn file(&self, path: &Value) -> Value {
         let source = path.text().and_then(|path| self.scope.file(&path));
-        source.map(file_content).unwrap_or_default().doubted(&path.any_doubt())
+        source.map(file_content).unwrap_or_default().doubted(&path.any_uncertainty())
     }
 
     /// The blocks of each type become a list, as in a plan.
@@ -258,7 +262,7 @@ impl Evaluator<'_> {
             Data::Block(entries.into()).into()
         });
         value.references.insert(address.clone());
-        value.placed(self.lines.place(&block.ident))
+        value.placed(self.lines.location(&block.ident))
     }
 
     fn dynamic(&self, name: &str, body: &Body, address: &Rc<str>) -> Value {
@@ -270,7 +274,7 @@ impl Evaluator<'_> {
         let iterator = body.get_attribute("iterator").and_then(|iterator| iterator.value.as_variable());
         let name = iterator.map_or(name, |name| name.as_str());
         let block = |pair| self.with(name, key_and_value(pair)).block(content, address);
-        pairs.into_iter().map(block).collect::<Value>().doubted(&collection.doubt)
+        pairs.into_iter().map(block).collect::<Value>().doubted(&collection.uncertainty)
     }
 
     pub fn with(&self, name: &str, value: Value) -> Self {
@@ -288,7 +292,7 @@ pub fn file_content(source: &Source) -> Value {
     let content = source.text.trim_start_matches('\u{feff}').to_owned();
     let lines = (source.first_line..).take(if source.is_editable { content.lines().count() } else { 0 });
     let text = Text { lines: lines.collect(), content, indent: source.indent, ..Text::default() };
-    Value::from(Data::Text(text.into())).placed(source.place(1))
+    Value::from(Data::Text(text.into())).placed(source.location(1))
 }
 
 fn unary(operator: UnaryOperator, operand: &Value) -> Value {
@@ -296,7 +300,7 @@ fn unary(operator: UnaryOperator, operand: &Value) -> Value {
         UnaryOperator::Neg => operand.parsed().map(|number: f64| Value::from(0.0 - number)),
         UnaryOperator::Not => operand.parsed().map(|flag: bool| Value::from(!flag)),
     };
-    result.unwrap_or_default().doubted(&operand.any_doubt())
+    result.unwrap_or_default().doubted(&operand.any_uncertainty())
 }
 
 fn binary(operator: BinaryOperator, left: &Value, right: &Value) -> Value {
@@ -323,5 +327,5 @@ fn binary(operator: BinaryOperator, left: &Value, right: &Value) -> Value {
         BinaryOperator::Mod => compute(|a, b| (a % b).into()),
     };
     let mut known = [left, right].into_iter().filter(|operand| !operand.is_unknown());
-    result.unwrap_or_default().doubted(&known.find_map(Value::any_doubt))
+    result.unwrap_or_default().doubted(&known.find_map(Value::any_uncertainty))
 }

@@ -12,11 +12,11 @@ pub fn call(name: &str, arguments: &[Value]) -> Value {
     } else if let Some(error) = arguments.iter().find(|argument| argument.is_error()) {
         Some(error.clone())
     } else if let Some(result) = rearrange(name, arguments).or_else(|| strings::rewrap(name, arguments)) {
-        Some(arguments.iter().fold(result, |result, argument| result.doubted(&argument.doubt)))
+        Some(arguments.iter().fold(result, |result, argument| result.doubted(&argument.uncertainty)))
     } else {
         let result = compute(name, arguments).or_else(|| strings::call(name, arguments));
         let mut known = arguments.iter().filter(|argument| !argument.is_unknown());
-        result.map(|result| result.doubted(&known.find_map(Value::any_doubt)))
+        result.map(|result| result.doubted(&known.find_map(Value::any_uncertainty)))
     };
     result.unwrap_or_else(|| Value::unknown_from(arguments))
 }
@@ -34,14 +34,18 @@ fn choose(name: &str, arguments: &[Value]) -> Option<Value> {
     let fails = |value: &Value| value.parts().into_iter().any(Value::is_error);
     if let ("can", [value]) = (name, arguments) {
         let is_decided = fails(value) || value.is_wholly_known();
-        return if is_decided { Some(Value::from(!fails(value)).doubted(&value.any_doubt())) } else { None };
+        return if is_decided {
+            Some(Value::from(!fails(value)).doubted(&value.any_uncertainty()))
+        } else {
+            None
+        };
     }
     let chosen = arguments.iter().position(|value| match name {
         "try" => !fails(value),
         "coalesce" => !is_blank(value),
         _ => !value.items().is_some_and(<[Value]>::is_empty),
     })?;
-    Some(arguments[chosen].clone().doubted(&arguments[..chosen].iter().find_map(Value::any_doubt)))
+    Some(arguments[chosen].clone().doubted(&arguments[..chosen].iter().find_map(Value::any_uncertainty)))
 }
 
 /// The functions that do not look at the items, so that each keeps its own doubt.
@@ -55,7 +59,7 @@ fn rearrange(name: &str, arguments: &[Value]) -> Option<Value> {
         ("length", [collection]) => Value::from(collection.pairs()?.len()).within(collection),
         ("lookup", [map, key, default @ ..]) => {
             let found = map.index(key);
-            if found.is_error() { default.first()?.clone().doubted(&found.doubt) } else { found }
+            if found.is_error() { default.first()?.clone().doubted(&found.uncertainty) } else { found }
         }
         ("element", [list, at]) => {
             let items = list.items()?;
@@ -157,7 +161,7 @@ fn flatten(items: &[Value]) -> Option<Vec<Value>> {
     Some(flat)
 }
 
-fn may_be_lists(list: &Value) -> super::value::Doubt {
+fn may_be_lists(list: &Value) -> super::value::Uncertainty {
     if list.all("").iter().any(Value::is_unknown) {
         Some("an unknown item of `flatten` may be a list".into())
     } else {

@@ -27,4 +27,4 @@ pub(crate) use stack::{REMOTE_MODULE, Resource, SHOW_COMMAND, Stack};
 pub(crate) use syntax::File;
 pub(crate) use template::render;
 pub(crate) use text::UNKNOWN;
-pub(crate) use value::{Doubt, Value};
+pub(crate) use value::{Uncertainty, Value};

@@ -6,10 +6,10 @@ use super::providers::Features;
 use super::stack::{ModuleInputs, REMOTE_MODULE, Resource, Stack};
 use super::syntax::{Declaration, File, Lines, Module, Modules};
 use super::types::convert;
-use super::value::{Data, Doubt, Entries, Value};
+use super::value::{Data, Entries, Uncertainty, Value};
 use crate::budget::{Budget, ITEM_STEPS};
 use crate::tree::{file_name, folder_of};
-use crate::{Place, Source, Tree};
+use crate::{Source, SourceLocation, Tree};
 use hcl::edit::expr::Expression;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
@@ -27,7 +27,7 @@ const LIFECYCLE: [&str; 4] =
 pub struct Inputs {
     pub values: Entries,
     /// Why the others may not have their defaults.
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
     /// The variables that a command may set, each with the file of that command.
     pub passed: BTreeMap<String, PathBuf>,
 }
@@ -108,8 +108,8 @@ struct Call<'m> {
     caller: usize,
     declaration: Declaration<'m>,
     bound: Entries,
-    entry: Place,
-    doubt: Doubt,
+    entry: SourceLocation,
+    uncertainty: Uncertainty,
 }
 
 /// The scope of one instance of a module.
@@ -167,8 +167,8 @@ impl<'m> Frame<'_, 'm> {
         Evaluator { scope: self, lines, bound: Entries::new() }
     }
 
-    fn entry(&self, own: Place) -> Place {
-        self.instance.call.as_ref().map_or(own, |call| call.entry.clone())
+    fn entry(&self, location: SourceLocation) -> SourceLocation {
+        self.instance.call.as_ref().map_or(location, |call| call.entry.clone())
     }
 
     fn evaluate_all(&self) {
@@ -240,10 +240,10 @@ impl<'m> Frame<'_, 'm> {
         let default = || variable.argument("default").map(|default| evaluator.value(default));
         let refuses_null = variable.argument("nullable").and_then(|flag| flag.as_bool()) == Some(false);
         let value = match given {
-            Some(given) if given.is_null() && refuses_null => default()?.doubted(&given.doubt),
+            Some(given) if given.is_null() && refuses_null => default()?.doubted(&given.uncertainty),
             Some(given) => given,
             None if self.instance.call.is_some() => default()?,
-            None => default()?.doubted(&self.run.inputs.doubt),
+            None => default()?.doubted(&self.run.inputs.uncertainty),
         };
         let passed = if self.instance.call.is_none() { self.run.inputs.passed.get(name) } else { None };
         let value =
@@ -262,14 +262,14 @@ impl<'m> Frame<'_, 'm> {
             declaration.block.body.get_blocks("lifecycle").flat_map(|block| block.body.attributes());
         let unmodelled =
             lifecycle.find(|argument| !LIFECYCLE.contains(&argument.key.as_str())).map(|argument| {
-                format!("the effect of {} is not modelled", declaration.lines.place(argument)).into()
+                format!("the effect of {} is not modelled", declaration.lines.location(argument)).into()
             });
         let make = |key: &str, evaluator: &Evaluator, count: &Value| {
-            let of_call = self.instance.call.as_ref().and_then(|call| call.doubt.clone());
+            let of_call = self.instance.call.as_ref().and_then(|call| call.uncertainty.clone());
             let resource = Resource {
-                entry: self.entry(declaration.place()),
+                entry: self.entry(declaration.location()),
                 count: count.clone().doubted(&unmodelled).doubted(&of_call),
-                ..Resource::new(&self.instance.prefix, kind, name, key, declaration.place())
+                ..Resource::new(&self.instance.prefix, kind, name, key, declaration.location())
             };
             self.instantiate(resource, declaration, evaluator)
         };
@@ -284,7 +284,7 @@ impl<'m> Frame<'_, 'm> {
                         &count,
                     )
                 };
-                return (0..number).map(one).collect::<Value>().doubted(&count.doubt);
+                return (0..number).map(one).collect::<Value>().doubted(&count.uncertainty);
             }
         } else if let Some(each) = declaration.argument("for_each").map(|each| evaluator.value(each)) {
             let can_count = |pairs: &Vec<[Value; 2]>| {
@@ -298,13 +298,14 @@ impl<'m> Frame<'_, 'm> {
                     let inner = evaluator.with("each", key_and_value(pair).within(&each));
                     (key.clone(), make(&format!("[{key:?}]"), &inner, &count))
                 };
-                return Value::map(pairs.into_iter().map(one)).doubted(&each.doubt);
+                return Value::map(pairs.into_iter().map(one)).doubted(&each.uncertainty);
             }
         } else {
             return make("", &evaluator, &1.into());
         }
-        let doubt = format!("no file decides how many instances the block at {} has", declaration.place());
-        let mut unknown = Value::default().doubted(&Some(doubt.into()));
+        let uncertainty =
+            format!("no file decides how many instances the block at {} has", declaration.location());
+        let mut unknown = Value::default().doubted(&Some(uncertainty.into()));
         unknown.references = make("[*]", &evaluator, &unknown).references;
         unknown
     }
@@ -322,7 +323,7 @@ impl<'m> Frame<'_, 'm> {
                 caller: self.index,
                 declaration,
                 bound,
-                doubt: resource.doubt(),
+                uncertainty: resource.uncertainty(),
                 entry: resource.entry,
             };
             let prefix = format!("{}.", resource.address);
@@ -335,7 +336,7 @@ impl<'m> Frame<'_, 'm> {
             entries.insert("provider".to_owned(), provider.to_string().trim().into());
         }
         add_computed(&resource.kind, &mut entries, evaluator);
-        let mut values = Value::from(Data::Block(entries.into())).placed(declaration.place());
+        let mut values = Value::from(Data::Block(entries.into())).placed(declaration.location());
         values.references.insert(resource.address.clone());
         self.run.stack.borrow_mut().resources.push(Resource { values: values.clone(), ..resource });
         // A module's outputs need not be the arguments of the same names.
@@ -355,13 +356,13 @@ fn add_computed(kind: &str, entries: &mut Entries, evaluator: &Evaluator) {
         }
         "data.local_file" => ("content", evaluator.file(&argument("filename"))),
         "data.aws_availability_zones" | "data.google_compute_zones" => {
-            let doubt = Some("the region is only taken to have three zones".into());
-            ("names", Value::from_iter(["zone-a", "zone-b", "zone-c"]).doubted(&doubt))
+            let uncertainty = Some("the region is only taken to have three zones".into());
+            ("names", Value::from_iter(["zone-a", "zone-b", "zone-c"]).doubted(&uncertainty))
         }
         _ if kind.starts_with("kubernetes_") => {
             let Some(mut metadata) = argument("metadata").get("") else { return };
-            if let Data::Block(own) = &mut metadata.data {
-                Rc::make_mut(own).entry("namespace".to_owned()).or_insert_with(|| "default".into());
+            if let Data::Block(entries) = &mut metadata.data {
+                Rc::make_mut(entries).entry("namespace".to_owned()).or_insert_with(|| "default".into());
             }
             ("metadata", Value::from_iter([metadata]))
         }

@@ -64,8 +64,9 @@ impl Providers {
 
     /// The versions that all files allow. Terraform installs the newest of them.
     pub fn versions(&self, provider: &str) -> Range<Numbers> {
-        let own = self.constraints.iter().filter(|(name, _)| name == provider);
-        own.flat_map(|(_, text)| text.split(','))
+        let constraints = self.constraints.iter().filter(|(name, _)| name == provider);
+        constraints
+            .flat_map(|(_, text)| text.split(','))
             .filter_map(allowed)
             .fold(ANY_VERSION, |all, one| all.start.max(one.start)..all.end.min(one.end))
     }

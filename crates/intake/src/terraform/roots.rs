@@ -7,7 +7,7 @@ use super::syntax::{Declaration, Module, Modules, modules};
 use super::text::UNKNOWN;
 use super::value::{Entries, Value};
 use crate::tree::{file_name, folder_of, normalised, shared_depth};
-use crate::{Place, Source, Tree};
+use crate::{Source, SourceLocation, Tree};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
@@ -21,9 +21,9 @@ struct Root<'m> {
     inputs: Inputs,
     environment: Option<String>,
     /// The file of Terragrunt.
-    entry: Option<Place>,
+    entry: Option<SourceLocation>,
     files: Vec<PathBuf>,
-    skipped: Vec<Place>,
+    skipped: Vec<SourceLocation>,
 }
 
 /// One stack for each environment of each root module. A plan or a state replaces its sources.
@@ -32,11 +32,11 @@ pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let ends = [tree.sources().next(), tree.sources().last()].map(|end| end.map(|end| folder_of(&end.file)));
     let [Some(first), Some(last)] = ends else { return Vec::new() };
     let is_example = |folder: &Path| {
-        let mut own = folder.iter().skip(shared_depth(&first, &last));
+        let mut distinct_parts = folder.iter().skip(shared_depth(&first, &last));
         // Only inside a module is `test` not an environment.
         let is_test =
             file_name(folder) == "test" && folder.parent().is_some_and(|up| modules.contains_key(up));
-        is_test || own.any(|part| EXAMPLES.iter().any(|name| part == *name))
+        is_test || distinct_parts.any(|part| EXAMPLES.iter().any(|name| part == *name))
     };
     let mut stacks = Vec::new();
     let units = tree.sources().filter(|source| file_name(&source.file) == "terragrunt.hcl");
@@ -78,7 +78,7 @@ pub fn stacks(tree: &Tree) -> Vec<Stack> {
                 ..roots[index].clone()
             })
         });
-        let is_example = is_example(&folder_of(&shown.place.file));
+        let is_example = is_example(&folder_of(&shown.location.file));
         stacks.push(Stack { is_example, ..shown.over(sources.unwrap_or_default()) });
     }
     let others = roots.iter().enumerate().filter(|(index, _)| !replaced.contains(index));
@@ -100,7 +100,7 @@ fn passed_variables(tree: &Tree) -> BTreeMap<String, PathBuf> {
 
 /// The root from which a plan or a state was made, if only one fits best.
 fn owner(shown: &Shown, text: &str, roots: &[Root]) -> Option<usize> {
-    let path = shown.place.file.to_string_lossy();
+    let path = shown.location.file.to_string_lossy();
     let mut ranked = BTreeMap::<_, Vec<usize>>::new();
     for (index, root) in roots.iter().enumerate() {
         let resources =
@@ -119,7 +119,7 @@ fn owner(shown: &Shown, text: &str, roots: &[Root]) -> Option<usize> {
         });
         let name = root.environment.clone().unwrap_or_else(|| file_name(&root.folder()).to_owned());
         let is_named = path.split(['/', '.']).any(|word| word == name);
-        let nearness = shared_depth(&root.folder(), &folder_of(&shown.place.file));
+        let nearness = shared_depth(&root.folder(), &folder_of(&shown.location.file));
         let inputs = root.inputs.values.values().flat_map(Value::parts).filter_map(Value::text);
         let absent = std::cmp::Reverse(inputs.filter(|input| !text.contains(input)).count());
         ranked.entry((nearness, is_named, agrees, absent)).or_default().push(index);
@@ -148,7 +148,7 @@ impl<'m> Root<'m> {
         self.files.push(file.source.file.clone());
         match &file.values {
             Some(values) => self.inputs.values.extend(values.clone()),
-            None => self.skipped.push(file.source.place(1)),
+            None => self.skipped.push(file.source.location(1)),
         }
         self
     }
@@ -171,10 +171,11 @@ impl<'m> Root<'m> {
         };
         if let Some(missing) = self.module.blocks("variable").find(is_missing) {
             let name = missing.label(0);
-            self.inputs.doubt =
+            self.inputs.uncertainty =
                 Some(format!("it rests on a default, which whatever sets `{name}` may override").into());
         } else if self.module.blocks("terraform").any(is_remote) {
-            self.inputs.doubt = Some("it rests on a default, which the remote workspace may override".into());
+            self.inputs.uncertainty =
+                Some("it rests on a default, which the remote workspace may override".into());
         }
         self
     }
@@ -194,7 +195,7 @@ impl<'t> VariableFile<'t> {
         let stem = file_name(&source.file).trim_end_matches(".json").strip_suffix(".tfvars")?;
         let body = match serde_json::from_str::<serde_json::Value>(source.text.trim_start_matches('\u{feff}'))
         {
-            Ok(json) => Some(Value::from(&json).placed(source.place(1))),
+            Ok(json) => Some(Value::from(&json).placed(source.location(1))),
             Err(_) => plain_body(source, tree),
         };
         let values = body.as_ref().and_then(entries_of);
@@ -222,14 +223,14 @@ fn entries_of(map: &Value) -> Option<Entries> {
 }
 
 fn environments<'m>(module: &'m Module, files: &[VariableFile]) -> Vec<Root<'m>> {
-    let mut own: Vec<_> = files.iter().filter(|file| file.owners.contains(&module.folder)).collect();
-    own.sort_by_key(|file| (file.stem != "terraform", !file.stem.ends_with(".auto")));
+    let mut owned_files: Vec<_> = files.iter().filter(|file| file.owners.contains(&module.folder)).collect();
+    owned_files.sort_by_key(|file| (file.stem != "terraform", !file.stem.ends_with(".auto")));
     let mut base = Root::new(module);
     let mut named = BTreeMap::<String, Vec<&VariableFile>>::new();
-    for file in &own {
+    for file in &owned_files {
         let folder = folder_of(&file.source.file);
         let is_automatic = file.stem == "terraform" || file.stem.ends_with(".auto");
-        let has_namesake = own.iter().filter(|other| other.stem == file.stem).count() > 1;
+        let has_namesake = owned_files.iter().filter(|other| other.stem == file.stem).count() > 1;
         if folder != module.folder && (is_automatic || has_namesake) {
             let name = if is_automatic || SHARED.contains(&file.stem) {
                 file_name(&folder).to_owned()
@@ -252,7 +253,8 @@ fn environments<'m>(module: &'m Module, files: &[VariableFile]) -> Vec<Root<'m>>
     let base = base.doubting_defaults();
     if roots.is_empty() {
         roots.push(base);
-    } else if base.inputs.doubt.is_none() && !named.keys().any(|name| name.contains("prod") || name == "prd")
+    } else if base.inputs.uncertainty.is_none()
+        && !named.keys().any(|name| name.contains("prod") || name == "prd")
     {
         roots.push(Root { environment: Some("default".to_owned()), ..base });
     }
@@ -268,7 +270,7 @@ fn of_terragrunt<'m>(
 ) -> Option<Root<'m>> {
     let body = plain_body(unit, tree)?;
     let source = body.get("terraform.source").unwrap_or_else(|| ".".into());
-    let place = unit.place(1);
+    let location = unit.location(1);
     let inputs = body.get("inputs").unwrap_or_else(|| Entries::new().into());
     let mut values = entries_of(&inputs).unwrap_or_default();
     // Functions such as `get_repo_root` give one of the folders above.
@@ -277,7 +279,7 @@ fn of_terragrunt<'m>(
     let mut bases = folder.ancestors().take(if source.text().is_some() { 1 } else { usize::MAX });
     let Some(module) = bases.find_map(|base| modules.get(&normalised(&base.join(&path)))) else {
         values.insert("source".to_owned(), source);
-        let call = Resource::new("", REMOTE_MODULE, "", "", place);
+        let call = Resource::new("", REMOTE_MODULE, "", "", location);
         let resource = Resource { address: REMOTE_MODULE.into(), values: values.into(), ..call };
         remote.push(Stack {
             resources: vec![resource],
@@ -287,25 +289,27 @@ fn of_terragrunt<'m>(
         return None;
     };
     let has_more = inputs.is_unknown() || body.get("include").is_some();
-    let doubt = if has_more {
+    let uncertainty = if has_more {
         Some("it rests on a default, which other inputs of Terragrunt may override".into())
     } else {
         None
     };
     // Files of variables win over inputs.
     let beside = tree.children(&folder).chain(tree.children(&module.folder));
-    let mut skipped: Vec<_> =
-        beside.filter(|file| file_name(&file.file).ends_with(".tfvars")).map(|file| file.place(1)).collect();
-    skipped.extend(body.get("terraform.extra_arguments").map(|_| place.clone()));
+    let mut skipped: Vec<_> = beside
+        .filter(|file| file_name(&file.file).ends_with(".tfvars"))
+        .map(|file| file.location(1))
+        .collect();
+    skipped.extend(body.get("terraform.extra_arguments").map(|_| location.clone()));
     let may_override =
         |path: &Value| path.text().is_none_or(|path| path.contains("override") || path.contains(".tfvars"));
     if body.all("generate.path").iter().any(may_override) {
-        skipped.push(place.clone());
+        skipped.push(location.clone());
     }
     let files = vec![unit.file.clone()];
     let root = Root {
-        inputs: Inputs { values, doubt, ..Inputs::default() },
-        entry: Some(place),
+        inputs: Inputs { values, uncertainty, ..Inputs::default() },
+        entry: Some(location),
         files,
         skipped,
         ..Root::new(module)

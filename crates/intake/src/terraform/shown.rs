@@ -6,7 +6,7 @@ use super::stack::{Resource, Stack};
 use super::text::{UNKNOWN, decoded};
 use super::value::{Data, Entries, Value};
 use crate::tree::file_name;
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use serde_json::Value as Json;
 use std::collections::{BTreeSet, HashMap};
 use std::rc::Rc;
@@ -16,7 +16,7 @@ const SECRET_BYTES_MIN: usize = 8;
 const SCRIPTS: [&str; 5] = ["user_data", "user_data_base64", "custom_data", "user-data", "rendered"];
 
 pub struct Shown {
-    pub place: Place,
+    pub location: SourceLocation,
     pub resources: Vec<Resource>,
     /// Only a plan has variables.
     pub variables: Option<Entries>,
@@ -43,8 +43,8 @@ impl Shown {
         let json: Json = serde_json::from_str(source.text.trim_start_matches('\u{feff}')).ok()?;
         json.get("format_version").or(json.get("lineage"))?;
         let listed = list(&json);
-        let place = source.place(1);
-        let heads: Vec<_> = listed.iter().map(|listed| listed.resource(&place)).collect();
+        let location = source.location(1);
+        let heads: Vec<_> = listed.iter().map(|listed| listed.resource(&location)).collect();
         let reader = Reader {
             root: &json["configuration"]["root_module"],
             secrets: Secrets::new(secrets(&json, &listed)),
@@ -55,10 +55,10 @@ impl Shown {
         let variables = json.get("planned_values").map(|_| {
             let value = |given: &Json| reader.value(&given["value"], &Json::Null, &Json::Null, "");
             members(&json["variables"])
-                .map(|(name, given)| (name.clone(), value(given).placed(place.clone())))
+                .map(|(name, given)| (name.clone(), value(given).placed(location.clone())))
                 .collect()
         });
-        Some(Self { place, resources, variables })
+        Some(Self { location, resources, variables })
     }
 
     /// The sources give what it does not know, such as a boot script with the id of a key that is yet to be
@@ -67,24 +67,24 @@ impl Shown {
         let mut written: HashMap<_, _> =
             sources.resources.iter().map(|resource| (resource.address.clone(), resource)).collect();
         for resource in &mut self.resources {
-            if let Some(own) = written.remove(&resource.address)
+            if let Some(written_resource) = written.remove(&resource.address)
                 && sources.skipped.is_empty()
             {
-                resource.values = filled(&resource.values, &own.values);
+                resource.values = filled(&resource.values, &written_resource.values);
             }
         }
         let data = sources.resources.iter().filter(|resource| resource.kind.starts_with("data."));
         self.resources.extend(data.filter(|data| written.contains_key(&data.address)).cloned());
-        sources.files.extend(std::mem::take(&mut sources.skipped).into_iter().map(|place| place.file));
-        sources.files.insert(self.place.file.clone());
-        Stack { resources: self.resources, entry: Some(self.place), ..sources }
+        sources.files.extend(std::mem::take(&mut sources.skipped).into_iter().map(|location| location.file));
+        sources.files.insert(self.location.file.clone());
+        Stack { resources: self.resources, entry: Some(self.location), ..sources }
     }
 }
 
 fn filled(shown: &Value, written: &Value) -> Value {
     match (&shown.data, written.items(), written.entries()) {
         (Data::Unknown, ..)
-            if !written.is_unknown() || written.doubt.is_none() && !written.references.is_empty() =>
+            if !written.is_unknown() || written.uncertainty.is_none() && !written.references.is_empty() =>
         {
             written.clone()
         }
@@ -165,13 +165,13 @@ fn list(json: &Json) -> Vec<Listed<'_>> {
 }
 
 impl Listed<'_> {
-    fn resource(&self, place: &Place) -> Resource {
+    fn resource(&self, location: &SourceLocation) -> Resource {
         let module = self.module.as_str().map(|module| format!("{module}.")).unwrap_or_default();
         let mode = if self.head["mode"] == "data" { "data." } else { "" };
         let kind = format!("{mode}{}", self.head["type"].as_str().unwrap_or_default());
         let name = self.head["name"].as_str().unwrap_or_default();
         let key = if self.key.is_null() { String::new() } else { format!("[{}]", self.key) };
-        Resource::new(&module, &kind, name, &key, place.clone())
+        Resource::new(&module, &kind, name, &key, location.clone())
     }
 }
 
@@ -261,7 +261,7 @@ impl Reader<'_> {
             sorted.ok().map(|at| &all[at]).or_else(|| all.iter().find(|block| block["address"] == *address));
         let expressions = declared.map_or(&Json::Null, |declared| &declared["expressions"]);
         let values = self.value(listed.values, listed.unknown, expressions, &head.module);
-        Resource { values: values.placed(head.place.clone()), ..head.clone() }
+        Resource { values: values.placed(head.location.clone()), ..head.clone() }
     }
 
     fn module(&self, prefix: &str) -> &Json {

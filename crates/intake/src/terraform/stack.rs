@@ -1,8 +1,8 @@
 //! The resources of one root module in one environment, and the references between them.
 
 use super::providers::Providers;
-use super::value::{Doubt, Entries, Value};
-use crate::Place;
+use super::value::{Entries, Uncertainty, Value};
+use crate::SourceLocation;
 use std::cell::OnceCell;
 use std::collections::{BTreeSet, HashMap};
 use std::path::PathBuf;
@@ -25,9 +25,9 @@ pub struct Resource {
     /// Such as `aws_instance` or `data.aws_subnet`.
     pub kind: String,
     pub name: String,
-    pub place: Place,
+    pub location: SourceLocation,
     /// Its outermost module call, or else its own place.
-    pub entry: Place,
+    pub entry: SourceLocation,
     pub values: Value,
     /// How many instances its block has. If that is unknown, this one stands for them all.
     pub count: Value,
@@ -35,22 +35,22 @@ pub struct Resource {
 
 impl Resource {
     /// A single instance without arguments. `key` is its index in brackets, if it has one.
-    pub fn new(module: &str, kind: &str, name: &str, key: &str, place: Place) -> Self {
+    pub fn new(module: &str, kind: &str, name: &str, key: &str, location: SourceLocation) -> Self {
         Self {
             address: format!("{module}{kind}.{name}{key}").into(),
             module: module.to_owned(),
             kind: kind.to_owned(),
             name: name.to_owned(),
-            entry: place.clone(),
-            place,
+            entry: location.clone(),
+            location,
             values: Value::default(),
             count: 1.into(),
         }
     }
 
     /// Why it may not exist, or exist more often.
-    pub fn doubt(&self) -> Doubt {
-        self.count.doubt.clone()
+    pub fn uncertainty(&self) -> Uncertainty {
+        self.count.uncertainty.clone()
     }
 
     /// Whether the value is one of its attributes, or the identifier of it or of a part of it.
@@ -73,7 +73,7 @@ impl Resource {
 
 pub struct ModuleInputs {
     pub folder: PathBuf,
-    pub entry: Place,
+    pub entry: SourceLocation,
     pub variables: Entries,
 }
 
@@ -86,13 +86,13 @@ pub struct Stack {
     pub environment: Option<String>,
     pub is_example: bool,
     /// The file of Terragrunt, of the plan or of the state.
-    pub entry: Option<Place>,
+    pub entry: Option<SourceLocation>,
     /// The files in Terraform's own languages.
     pub files: BTreeSet<PathBuf>,
     /// The files that its expressions read.
     pub loaded: BTreeSet<PathBuf>,
     /// What could not be evaluated at all.
-    pub skipped: BTreeSet<Place>,
+    pub skipped: BTreeSet<SourceLocation>,
     /// The positions of the resources, by their addresses and identifiers.
     pub(super) index: OnceCell<HashMap<String, Vec<usize>>>,
 }
@@ -128,6 +128,6 @@ impl Stack {
             found.retain(|resource| !resource.kind.starts_with("data."));
         }
         let [only] = found[..] else { return None };
-        Some(only.values.clone().doubted(&value.doubt))
+        Some(only.values.clone().doubted(&value.uncertainty))
     }
 }

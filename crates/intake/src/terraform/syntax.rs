@@ -1,7 +1,7 @@
 //! The parsed files of each module.
 
 use crate::tree::{file_name, folder_of, normalised};
-use crate::{Place, Source, Tree};
+use crate::{Source, SourceLocation, Tree};
 use hcl::edit::Span;
 use hcl::edit::expr::Expression;
 use hcl::edit::structure::{Block, Body};
@@ -15,12 +15,12 @@ const MODELLED: &str = "terraform provider variable locals output module resourc
 
 /// Turns the offsets of the parser into places.
 pub struct Lines {
-    pub start: Place,
+    pub start: SourceLocation,
     ends: Vec<usize>,
 }
 
 impl Lines {
-    pub fn new(start: Place, text: &str) -> Self {
+    pub fn new(start: SourceLocation, text: &str) -> Self {
         Self { start, ends: text.match_indices('\n').map(|(offset, _)| offset).collect() }
     }
 
@@ -29,8 +29,8 @@ impl Lines {
         self.start.line + self.ends.partition_point(|end| *end < offset)
     }
 
-    pub fn place(&self, item: &impl Span) -> Place {
-        Place { file: self.start.file.clone(), line: self.line(item) }
+    pub fn location(&self, item: &impl Span) -> SourceLocation {
+        SourceLocation { file: self.start.file.clone(), line: self.line(item) }
     }
 }
 
@@ -41,10 +41,10 @@ pub struct File {
 
 impl File {
     /// The error is the place alone, because the parser's message quotes the line.
-    pub fn parse(source: &Source) -> Result<Self, Place> {
+    pub fn parse(source: &Source) -> Result<Self, SourceLocation> {
         let text = source.text.trim_start_matches('\u{feff}');
-        let body = text.parse::<Body>().map_err(|error| source.place(error.location().line()))?;
-        Ok(Self { lines: Lines::new(source.place(1), text), body })
+        let body = text.parse::<Body>().map_err(|error| source.location(error.location().line()))?;
+        Ok(Self { lines: Lines::new(source.location(1), text), body })
     }
 }
 
@@ -53,7 +53,7 @@ pub struct Module {
     pub folder: PathBuf,
     pub files: Vec<File>,
     /// Files with an error, files in JSON, files that override others, and blocks of unknown types.
-    pub skipped: Vec<Place>,
+    pub skipped: Vec<SourceLocation>,
 }
 
 /// The modules, by their normalised folders.
@@ -74,8 +74,8 @@ impl<'m> Declaration<'m> {
         self.block.body.get_attribute(name).map(|attribute| &attribute.value)
     }
 
-    pub fn place(self) -> Place {
-        self.lines.place(&self.block.ident)
+    pub fn location(self) -> SourceLocation {
+        self.lines.location(&self.block.ident)
     }
 }
 
@@ -111,14 +111,14 @@ pub fn modules(tree: &Tree) -> Modules {
         };
         match File::parse(source) {
             Ok(file) if stem.rsplit('_').next() == Some("override") && file.body.blocks().any(has_effect) => {
-                module.skipped.push(source.place(1));
+                module.skipped.push(source.location(1));
             }
             Ok(file) => {
                 let unknown = file.body.blocks().find(|block| !is_in(MODELLED, block.ident.as_str()));
-                module.skipped.extend(unknown.map(|block| file.lines.place(&block.ident)));
+                module.skipped.extend(unknown.map(|block| file.lines.location(&block.ident)));
                 module.files.push(file);
             }
-            Err(place) => module.skipped.push(place),
+            Err(location) => module.skipped.push(location),
         }
     }
     modules

@@ -3,14 +3,14 @@
 use super::expression::{Evaluator, Scope, file_content};
 use super::syntax::Lines;
 use super::text::{BYTES_MAX, Text, UNKNOWN};
-use super::value::{Data, Doubt, Entries, Value};
+use super::value::{Data, Entries, Uncertainty, Value};
 use crate::Source;
 use crate::budget::{Budget, Limit};
 use hcl::edit::template::{Directive, Element, ForDirective, IfDirective, Strip, Template};
 
 /// Renders a template outside any module. The result is unknown if the text is no template of Terraform.
 pub fn render(source: &Source, variables: &Value) -> Value {
-    let lines = Lines::new(source.place(1), "");
+    let lines = Lines::new(source.location(1), "");
     let evaluator = Evaluator { scope: &Alone, lines: &lines, bound: Entries::new() };
     Budget::for_file(&source.file, || evaluator.template(&file_content(source), variables))
 }
@@ -47,18 +47,18 @@ impl Evaluator<'_> {
     }
 
     pub fn template(&self, template: &Value, variables: &Value) -> Value {
-        let Some((text, place)) = template.rendered().zip(template.place.as_deref()) else {
+        let Some((text, location)) = template.rendered().zip(template.location.as_deref()) else {
             return Value::default();
         };
         let Ok(parsed) = text.content.parse::<Template>() else { return Value::default() };
         Budget::spend(text.content.len() / 8);
-        let source = text.source(place);
-        let lines = Lines::new(source.place(1), &text.content);
+        let source = text.source(location);
+        let lines = Lines::new(source.location(1), &text.content);
         let bound = variables.entries().into_iter().flatten();
         let bound = bound.map(|(name, value)| (name.clone(), value.clone().within(variables))).collect();
         let inner = Evaluator { scope: self.scope, lines: &lines, bound };
         let Some(mut result) = Budget::without_cycle(&text.content, || inner.text(&parsed)) else {
-            Budget::record(&place.file, Limit::Recursion);
+            Budget::record(&location.file, Limit::Recursion);
             return Value::from("").doubted(&Some(Limit::Recursion.to_string().into()));
         };
         if !source.is_editable || text.lines.windows(2).any(|pair| pair[0] + 1 != pair[1]) {
@@ -78,11 +78,11 @@ impl Evaluator<'_> {
     }
 
     fn finish(&self, text: Text) -> Value {
-        let doubt = text.doubt.clone();
+        let uncertainty = text.uncertainty.clone();
         if self.is_full(&text) {
             Value::default()
         } else {
-            Value::from(Data::Text(text.into())).doubted(&doubt)
+            Value::from(Data::Text(text.into())).doubted(&uncertainty)
         }
     }
 
@@ -120,8 +120,9 @@ impl Evaluator<'_> {
         } else if let Some(second) = second {
             self.write(&second.template, [second.strip, end.strip], text);
         }
-        let doubt = holds.map_or_else(|| self.undecided(&first.cond_expr), |_| condition.any_doubt());
-        note(doubt, text);
+        let uncertainty =
+            holds.map_or_else(|| self.undecided(&first.cond_expr), |_| condition.any_uncertainty());
+        note(uncertainty, text);
     }
 
     /// The body of a loop over what is not known is written once.
@@ -129,7 +130,8 @@ impl Evaluator<'_> {
         let each = &directive.for_expr;
         let collection = self.value(&each.collection_expr);
         let pairs = collection.pairs();
-        let doubt = if pairs.is_some() { collection.doubt } else { self.undecided(&each.collection_expr) };
+        let uncertainty =
+            if pairs.is_some() { collection.uncertainty } else { self.undecided(&each.collection_expr) };
         for pair in pairs.unwrap_or_else(|| vec![Default::default()]) {
             if !Budget::spend(1 + self.bound.len()) {
                 break;
@@ -137,11 +139,11 @@ impl Evaluator<'_> {
             let inner = self.in_loop(each.key_var.as_ref(), &each.value_var, pair);
             inner.write(&each.template, [each.strip, directive.endfor_expr.strip], text);
         }
-        note(doubt, text);
+        note(uncertainty, text);
     }
 
-    fn undecided(&self, expression: &hcl::edit::expr::Expression) -> Doubt {
-        Some(format!("no file decides the directive at {}", self.lines.place(expression)).into())
+    fn undecided(&self, expression: &hcl::edit::expr::Expression) -> Uncertainty {
+        Some(format!("no file decides the directive at {}", self.lines.location(expression)).into())
     }
 }
 
@@ -151,14 +153,14 @@ fn insert(value: &Value, line: usize, text: &mut Text) {
     let has_lines = content.trim_end().contains('\n');
     let begins_line =
         text.content.trim_end_matches([' ', '\t']).chars().next_back().is_none_or(|last| last == '\n');
-    let written = if has_lines { value.rendered().zip(value.place.as_deref()) } else { None };
-    let mut origins = written.into_iter().flat_map(|(inner, place)| inner.origins(place));
+    let written = if has_lines { value.rendered().zip(value.location.as_deref()) } else { None };
+    let mut origins = written.into_iter().flat_map(|(inner, location)| inner.origins(location));
     for piece in content.split_inclusive('\n') {
         push(piece, line, text);
         text.inserted.extend(origins.next().map(|origin| (text.lines.len() - 1, origin)));
     }
-    let doubt = if value.is_unknown() { None } else { value.doubt.as_deref() };
-    let certain = match (doubt, &value.data) {
+    let uncertainty = if value.is_unknown() { None } else { value.uncertainty.as_deref() };
+    let certain = match (uncertainty, &value.data) {
         (None, _) => Some(content.as_str()),
         (_, Data::Encoded { .. }) => None,
         // Such a value stands for commands or options, and not for a word.
@@ -167,13 +169,13 @@ fn insert(value: &Value, line: usize, text: &mut Text) {
     };
     text.certain_part = text.certain_part.take().zip(certain).map(|(before, certain)| before + certain);
     // The reason is copied, because `Value::certain_part` tells it from any other by its address.
-    text.doubt = text.doubt.take().or_else(|| doubt.map(Into::into));
+    text.uncertainty = text.uncertainty.take().or_else(|| uncertainty.map(Into::into));
 }
 
 /// Notes a doubt about which lines the text has.
-fn note(doubt: Doubt, text: &mut Text) {
-    text.certain_part.take_if(|_| doubt.is_some());
-    text.doubt = text.doubt.take().or(doubt);
+fn note(uncertainty: Uncertainty, text: &mut Text) {
+    text.certain_part.take_if(|_| uncertainty.is_some());
+    text.uncertainty = text.uncertainty.take().or(uncertainty);
 }
 
 fn edges(element: &Element) -> Edges {

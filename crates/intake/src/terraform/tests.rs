@@ -72,7 +72,9 @@ fn optional_attributes_get_their_defaults() {
 fn a_rendered_line_is_where_the_template_has_it() {
     let template = Source::whole("t".into(), "a\r\n%{ if off ~}\r\nb\r\n%{ endif ~}\r\nc = ${c}\r\nd\r\n");
     let source = |c: Value| {
-        render(&template, &Value::map([("off", false.into()), ("c", c)])).source(&template.place(1)).unwrap()
+        render(&template, &Value::map([("off", false.into()), ("c", c)]))
+            .source(&template.location(1))
+            .unwrap()
     };
     assert_eq!(source(Value::default()).text, "a\n\n\n\nc = ${unknown}\nd\n");
     assert!(source("1".into()).is_editable && !source("1\n2".into()).is_editable);

@@ -1,6 +1,6 @@
 //! A string that may have gaps, and that remembers the lines of the template from which it was rendered.
 
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use base64::Engine;
 use std::collections::BTreeMap;
 use std::io::Read;
@@ -16,34 +16,39 @@ pub struct Text {
     /// lines.
     pub lines: Vec<usize>,
     /// Where the lines of inserted files and heredocs come from, by their index in the content.
-    pub inserted: BTreeMap<usize, Place>,
+    pub inserted: BTreeMap<usize, SourceLocation>,
     pub indent: usize,
     /// The address of each resource of which it has an attribute, after what precedes that in its line.
     pub attributes: Vec<(String, Rc<str>)>,
     /// Why a part of it may be wrong.
-    pub doubt: Option<Rc<str>>,
+    pub uncertainty: Option<Rc<str>>,
     /// The content with a gap for each doubtful word. `None` if whole lines may be different.
     pub certain_part: Option<String>,
 }
 
 impl Text {
     /// The source can be edited if empty lines are enough to bring each line to where the file has it.
-    pub fn source(&self, place: &Place) -> Source {
-        let first_line = self.lines.first().copied().unwrap_or(place.line);
-        let place = Place { file: place.file.clone(), line: first_line };
+    pub fn source(&self, location: &SourceLocation) -> Source {
+        let first_line = self.lines.first().copied().unwrap_or(location.line);
+        let location = SourceLocation { file: location.file.clone(), line: first_line };
         match self.aligned() {
-            Some(text) => Source { indent: self.indent, is_editable: true, ..Source::implied(&place, text) },
+            Some(text) => {
+                Source { indent: self.indent, is_editable: true, ..Source::implied(&location, text) }
+            }
             None => Source {
-                origins: self.origins(&place).collect(),
-                ..Source::implied(&place, self.content.replace("\r\n", "\n"))
+                origins: self.origins(&location).collect(),
+                ..Source::implied(&location, self.content.replace("\r\n", "\n"))
             },
         }
     }
 
     /// Where each line comes from, for a text that is written at this place.
-    pub fn origins(&self, place: &Place) -> impl Iterator<Item = Place> {
+    pub fn origins(&self, location: &SourceLocation) -> impl Iterator<Item = SourceLocation> {
         self.lines.iter().enumerate().map(|(index, &line)| {
-            self.inserted.get(&index).cloned().unwrap_or_else(|| Place { file: place.file.clone(), line })
+            self.inserted
+                .get(&index)
+                .cloned()
+                .unwrap_or_else(|| SourceLocation { file: location.file.clone(), line })
         })
     }
 

@@ -3,7 +3,7 @@
 
 use super::text::{BYTES_MAX, Text, UNKNOWN, decoded};
 use crate::budget::Budget;
-use crate::{Fact, Place, Source};
+use crate::{Fact, Source, SourceLocation};
 use base64::Engine;
 use base64::prelude::BASE64_STANDARD;
 use serde_json::Value as Json;
@@ -16,13 +16,13 @@ const HEIGHT_MAX: usize = 48;
 
 pub type Entries = BTreeMap<String, Value>;
 /// Why something may be wrong, as a clause.
-pub type Doubt = Option<Rc<str>>;
+pub type Uncertainty = Option<Rc<str>>;
 
 #[derive(Clone, Default)]
 pub struct Value {
     pub data: Data,
-    pub place: Option<Rc<Place>>,
-    pub doubt: Doubt,
+    pub location: Option<Rc<SourceLocation>>,
+    pub uncertainty: Uncertainty,
     /// The addresses of the resources of which it is an attribute.
     pub references: BTreeSet<Rc<str>>,
     weight: usize,
@@ -56,9 +56,9 @@ pub enum Data {
 impl From<Data> for Value {
     fn from(data: Data) -> Self {
         let mut value = Self { data, ..Self::default() };
-        let own = value.rendered().map_or(0, |text| text.content.len());
+        let length = value.rendered().map_or(0, |text| text.content.len());
         let keys: usize = value.entries().into_iter().flatten().map(|(key, _)| key.len()).sum();
-        value.weight = own + keys + value.children().map(|child| child.weight + 16).sum::<usize>();
+        value.weight = length + keys + value.children().map(|child| child.weight + 16).sum::<usize>();
         value.height = value.children().map(|child| child.height + 1).max().unwrap_or(0);
         let fits = Budget::fits(value.weight, WEIGHT_MAX, "bytes")
             && Budget::fits(value.height, HEIGHT_MAX, "levels");
@@ -135,30 +135,35 @@ impl Value {
     pub fn unknown_from(inputs: &[Self]) -> Self {
         let parts = inputs.iter().flat_map(Self::parts);
         let references = parts.flat_map(|part| part.references.iter().cloned()).collect();
-        let doubt = Some("an expression on the way there cannot be evaluated".into());
-        Self { references, doubt, ..Self::default() }
+        let uncertainty = Some("an expression on the way there cannot be evaluated".into());
+        Self { references, uncertainty, ..Self::default() }
     }
 
-    pub fn doubted(self, doubt: &Doubt) -> Self {
+    pub fn doubted(self, uncertainty: &Uncertainty) -> Self {
         // A doubt about the whole replaces one about single words.
-        let is_replaced = doubt.is_some() && (self.doubt.is_none() || self.certain_part().is_some());
-        if is_replaced { Self { doubt: doubt.clone(), ..self } } else { self }
+        let is_replaced =
+            uncertainty.is_some() && (self.uncertainty.is_none() || self.certain_part().is_some());
+        if is_replaced { Self { uncertainty: uncertainty.clone(), ..self } } else { self }
     }
 
     /// The text with a gap for each doubtful word, if those words are the only doubt about the value.
     pub fn certain_part(&self) -> Option<&str> {
         let text = self.rendered()?;
-        Rc::ptr_eq(self.doubt.as_ref()?, text.doubt.as_ref()?).then_some(text.certain_part.as_deref()?)
+        Rc::ptr_eq(self.uncertainty.as_ref()?, text.uncertainty.as_ref()?)
+            .then_some(text.certain_part.as_deref()?)
     }
 
     /// The value as far as it is certain, or `None` if all of it is in doubt.
     pub fn without_guesses(&self) -> Option<Self> {
-        if self.any_doubt().is_none() {
+        if self.any_uncertainty().is_none() {
             return Some(self.clone());
         }
-        let text =
-            Text { content: self.certain_part()?.to_owned(), doubt: None, ..Text::clone(self.rendered()?) };
-        Some(Self { data: Data::Text(text.into()), doubt: None, ..self.clone() })
+        let text = Text {
+            content: self.certain_part()?.to_owned(),
+            uncertainty: None,
+            ..Text::clone(self.rendered()?)
+        };
+        Some(Self { data: Data::Text(text.into()), uncertainty: None, ..self.clone() })
     }
 
     /// The value with gaps for its texts and numbers, so that no copy of a file can have them. As in a plan,
@@ -177,14 +182,14 @@ impl Value {
         Self { data, ..self.clone() }
     }
 
-    pub fn placed(self, place: Place) -> Self {
-        Self { place: Some(place.into()), ..self }
+    pub fn placed(self, location: SourceLocation) -> Self {
+        Self { location: Some(location.into()), ..self }
     }
 
     /// Gives it the doubt of what it is taken from, and that one's place if it has none.
     pub fn within(mut self, outer: &Self) -> Self {
-        self.place = self.place.or_else(|| outer.place.clone());
-        self.doubted(&outer.doubt)
+        self.location = self.location.or_else(|| outer.location.clone());
+        self.doubted(&outer.uncertainty)
     }
 
     pub fn is_null(&self) -> bool {
@@ -233,10 +238,13 @@ impl Value {
     }
 
     /// A script or a file, without the encoding that it may have.
-    pub fn source(&self, fallback: &Place) -> Option<Source> {
+    pub fn source(&self, fallback: &SourceLocation) -> Option<Source> {
         let text = self.rendered()?;
-        let place = self.place.as_deref().unwrap_or(fallback);
-        Some(decoded(&text.content).map_or_else(|| text.source(place), |plain| Source::implied(place, plain)))
+        let location = self.location.as_deref().unwrap_or(fallback);
+        Some(
+            decoded(&text.content)
+                .map_or_else(|| text.source(location), |plain| Source::implied(location, plain)),
+        )
     }
 
     pub fn items(&self) -> Option<&[Self]> {
@@ -292,7 +300,7 @@ impl Value {
             }
             _ => Some(Self::unknown_from(std::slice::from_ref(self))),
         };
-        found.unwrap_or_else(|| Data::Error.into()).within(self).doubted(&key.any_doubt())
+        found.unwrap_or_else(|| Data::Error.into()).within(self).doubted(&key.any_uncertainty())
     }
 
     /// All that is set at a path such as `health_check.path`. Lists on the way and at its end are taken
@@ -320,20 +328,20 @@ impl Value {
     }
 
     /// The doubt about an argument, even about one that is null or empty.
-    pub fn doubt_at(&self, key: &str) -> Doubt {
-        self.doubt.clone().or_else(|| self.entries()?.get(key)?.any_doubt())
+    pub fn uncertainty_at(&self, key: &str) -> Uncertainty {
+        self.uncertainty.clone().or_else(|| self.entries()?.get(key)?.any_uncertainty())
     }
 
     /// The doubt about any part that has a value.
-    pub fn any_doubt(&self) -> Doubt {
-        let of_child = || self.children().filter(|child| !child.is_unknown()).find_map(Self::any_doubt);
-        self.doubt.clone().or_else(of_child)
+    pub fn any_uncertainty(&self) -> Uncertainty {
+        let of_child = || self.children().filter(|child| !child.is_unknown()).find_map(Self::any_uncertainty);
+        self.uncertainty.clone().or_else(of_child)
     }
 
     /// A fact that rests on this value.
-    pub fn fact<T>(&self, value: T, fallback: &Place) -> Fact<T> {
-        let read = Fact::Read(value, self.place.as_deref().unwrap_or(fallback).clone());
-        self.any_doubt().iter().fold(read, |fact, doubt| fact.doubted(doubt))
+    pub fn fact<T>(&self, value: T, fallback: &SourceLocation) -> Fact<T> {
+        let read = Fact::Read(value, self.location.as_deref().unwrap_or(fallback).clone());
+        self.any_uncertainty().iter().fold(read, |fact, uncertainty| fact.doubted(uncertainty))
     }
 
     pub fn to_json(&self) -> Json {

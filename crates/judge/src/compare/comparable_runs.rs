@@ -63,8 +63,9 @@ pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
 /// Leaves out those that every run of both sets has.
 fn own_overrides(runs: &[RunInfo], others: &[RunInfo]) -> String {
     let is_own = |line: &&String| !runs.iter().chain(others).all(|info| info.overrides.contains(line));
-    let own: BTreeSet<_> = runs.iter().flat_map(|info| &info.overrides).filter(is_own).cloned().collect();
-    let text = own.into_iter().collect::<Vec<_>>().join("; ");
+    let overrides: BTreeSet<_> =
+        runs.iter().flat_map(|info| &info.overrides).filter(is_own).cloned().collect();
+    let text = overrides.into_iter().collect::<Vec<_>>().join("; ");
     match text.char_indices().nth(OVERRIDES_CHARACTERS_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None if text.is_empty() => "no others".to_owned(),

@@ -200,8 +200,8 @@ fn correct(scenarios: &mut [ScenarioComparison]) {
     let count = figures.len();
     let mut highest = 0.0_f64;
     let mut significant = 0;
-    for (place, figure) in figures.into_iter().enumerate() {
-        highest = highest.max(figure.p.unwrap_or(1.0) * (count - place) as f64).min(1.0);
+    for (index, figure) in figures.into_iter().enumerate() {
+        highest = highest.max(figure.p.unwrap_or(1.0) * (count - index) as f64).min(1.0);
         figure.p = Some(highest);
         let risen = figure.b.median > figure.a.median;
         figure.change = match (highest < CHANCE_MAX, figure.direction) {

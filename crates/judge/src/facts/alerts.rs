@@ -96,8 +96,11 @@ impl RuleSeen<'_> {
 impl<'a> Facts<'a> {
     /// `None` if no alerts were watched.
     pub fn alerts(&self) -> Option<AlertsSeen> {
-        let (rules, doubts) = self.rules_seen()?;
-        Some(AlertsSeen { rows: rules.iter().map(|rule| self.alert_row(rule)).collect(), doubts })
+        let (rules, uncertainties) = self.rules_seen()?;
+        Some(AlertsSeen {
+            rows: rules.iter().map(|rule| self.alert_row(rule)).collect(),
+            doubts: uncertainties,
+        })
     }
 
     /// The rules, and the reasons why an alert may have fired unseen.
@@ -106,7 +109,7 @@ impl<'a> Facts<'a> {
             Event::AlertRules { rules, scale, scrape_ms } => Some((t_ms, *scale, *scrape_ms, rules)),
             _ => None,
         })?;
-        let mut doubts = Vec::new();
+        let mut uncertainties = Vec::new();
         let watched = self.events().find_map(|(_, event)| match event {
             Event::AlertsWatched { longest_gap_ms, missing, troubles, .. } => {
                 Some((*longest_gap_ms, missing, troubles))
@@ -115,15 +118,15 @@ impl<'a> Facts<'a> {
         });
         let missing = match watched {
             None => {
-                doubts.push("the alerts were not watched until the end".to_owned());
+                uncertainties.push("the alerts were not watched until the end".to_owned());
                 None
             }
             Some((longest_gap_ms, missing, errors)) => {
                 if longest_gap_ms > GAP_MAX_MS {
                     let seconds = longest_gap_ms / 1e3;
-                    doubts.push(format!("there is no data from Prometheus for {seconds:.1} s"));
+                    uncertainties.push(format!("there is no data from Prometheus for {seconds:.1} s"));
                 }
-                doubts.extend(errors.iter().cloned());
+                uncertainties.extend(errors.iter().cloned());
                 Some(missing)
             }
         };
@@ -149,7 +152,7 @@ impl<'a> Facts<'a> {
                 selectors,
             }
         };
-        Some((rules.iter().map(seen).collect(), doubts))
+        Some((rules.iter().map(seen).collect(), uncertainties))
     }
 
     fn activations(&self, rule: &LoadedRule) -> Vec<Activation<'a>> {
@@ -161,21 +164,21 @@ impl<'a> Facts<'a> {
                 continue;
             }
             // An instance with several series can go from firing to pending.
-            let ends = |place: &usize| {
+            let ends = |index: &usize| {
                 *state == AlertState::Inactive
-                    || (*state == AlertState::Pending && all[*place].firing_ms.is_some())
+                    || (*state == AlertState::Pending && all[*index].firing_ms.is_some())
             };
-            if let Some(place) = open.get(instance.as_str()).copied().filter(ends) {
-                all[place].resolved_ms = Some(t_ms);
+            if let Some(index) = open.get(instance.as_str()).copied().filter(ends) {
+                all[index].resolved_ms = Some(t_ms);
                 open.remove(instance.as_str());
             }
             if *state != AlertState::Inactive {
-                let place = *open.entry(instance).or_insert_with(|| {
+                let index = *open.entry(instance).or_insert_with(|| {
                     all.push(Activation { instance, start_ms: t_ms, firing_ms: None, resolved_ms: None });
                     all.len() - 1
                 });
-                all[place].firing_ms =
-                    all[place].firing_ms.or((*state == AlertState::Firing).then_some(t_ms));
+                all[index].firing_ms =
+                    all[index].firing_ms.or((*state == AlertState::Firing).then_some(t_ms));
             }
         }
         all

@@ -109,8 +109,8 @@ fn first_after_strays<'b>(mut bursts: impl Iterator<Item = &'b Burst>) -> Option
 impl Facts<'_> {
     /// The periods of a part that touch `[from_ms, until_ms)`.
     pub(crate) fn failing_periods(&self, part: &Part, from_ms: f64, until_ms: f64) -> &[FailingPeriod] {
-        let place = self.parts.iter().position(|other| std::ptr::eq(other, part));
-        let periods = &self.failing_periods[place.expect("the part is one of these facts")];
+        let index = self.parts.iter().position(|other| std::ptr::eq(other, part));
+        let periods = &self.failing_periods[index.expect("the part is one of these facts")];
         let later = &periods[periods.partition_point(|period| period.end_ms < from_ms)..];
         &later[..later.partition_point(|period| period.start_ms < until_ms)]
     }
@@ -139,12 +139,12 @@ impl Facts<'_> {
         for part in &self.parts {
             let mut listed_until_ms = f64::NEG_INFINITY;
             for fault in self.disturbing_faults() {
-                for (place, mut period) in self.failing_after(fault, part).into_iter().enumerate() {
+                for (index, mut period) in self.failing_after(fault, part).into_iter().enumerate() {
                     if period.end_ms <= listed_until_ms {
                         continue;
                     }
                     listed_until_ms = period.end_ms;
-                    if place == 0 {
+                    if index == 0 {
                         period.start_ms = self.first_success_ms(part, period.start_ms);
                     }
                     if period.length_ms() >= LASTING_MS {

@@ -5,41 +5,42 @@ use vaultquake_model::{AuditRead, Event, PlaceKind, PlaintextSearch, Unread, Wor
 
 /// Reasons why the audit files may be incomplete. A missing entry is then no proof.
 pub fn audit_doubts(facts: &Facts, read: &AuditRead) -> Vec<String> {
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     if read.files.is_empty() {
-        doubts.push("no audit file was read".into());
+        uncertainties.push("no audit file was read".into());
     }
     if read.missing_total > 0 {
-        doubts.extend(not_read(read.unread.iter().filter(|unread| !facts.need_not_be(unread))));
+        uncertainties.extend(not_read(read.unread.iter().filter(|unread| !facts.need_not_be(unread))));
     }
     // It is not known how many requests client programs sent.
     let acknowledged = facts.history().count(|op| op.is_ok() && op.op != Workload::Program);
     if acknowledged != read.acknowledged {
         let known = read.acknowledged;
-        doubts.push(format!(
+        uncertainties.push(format!(
             "{known} acknowledged requests were searched for, but the history has {acknowledged}"
         ));
     }
-    doubts
+    uncertainties
 }
 
 /// Reasons why a secret may be in a place that was not searched.
 pub fn search_doubts(search: &PlaintextSearch) -> Vec<String> {
-    let mut doubts = not_read(&search.unread);
+    let mut uncertainties = not_read(&search.unread);
     // Most runs take no snapshot.
-    let snapshots = search.places.iter().map(|place| place.kind).find(|kind| *kind == PlaceKind::Snapshot);
+    let snapshots =
+        search.places.iter().map(|searched| searched.kind).find(|kind| *kind == PlaceKind::Snapshot);
     for kind in PlaceKind::OF_SERVERS.into_iter().chain([PlaceKind::RunFolder]).chain(snapshots) {
-        let mut places = search.places.iter().filter(|place| place.kind == kind);
+        let mut locations = search.places.iter().filter(|searched| searched.kind == kind);
         // The reasons why nothing was read say enough.
-        let was_searched = search.unread.is_empty() || places.clone().any(|place| place.files > 0);
-        if was_searched && !places.any(|place| place.control_found) {
-            doubts.push(format!(
+        let was_searched = search.unread.is_empty() || locations.clone().any(|searched| searched.files > 0);
+        if was_searched && !locations.any(|searched| searched.control_found) {
+            uncertainties.push(format!(
                 "the search of the {} did not find known text that must be there",
                 kind.name()
             ));
         }
     }
-    doubts
+    uncertainties
 }
 
 /// What was not read and why, with the nodes that share a reason in one entry.

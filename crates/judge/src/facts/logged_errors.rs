@@ -43,7 +43,7 @@ impl Facts<'_> {
                     .map_or(message, |(_, error)| error.trim_end_matches('}'));
                 let is_in_time =
                     self.logged_at_ms(node, line)?.iter().any(|t_ms| (since_ms..until_ms).contains(t_ms));
-                if is_in_time && !OF_SLOWNESS.iter().any(|words| message.contains(words)) {
+                if is_in_time && !OF_SLOWNESS.iter().any(|phrase| message.contains(phrase)) {
                     Some(message)
                 } else {
                     None

@@ -256,7 +256,7 @@ impl<'a> Facts<'a> {
         &self,
         is_wanted: impl Fn(Workload) -> bool,
     ) -> impl Iterator<Item = Cow<'a, Operation>> {
-        self.history().places(is_wanted).map(|at| self.operation(at))
+        self.history().indices(is_wanted).map(|at| self.operation(at))
     }
 
     pub fn has_operation(&self, is_wanted: impl Fn(Workload) -> bool) -> bool {

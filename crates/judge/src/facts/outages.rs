@@ -99,8 +99,8 @@ pub fn longest_outage_ms<'o>(outages: impl IntoIterator<Item = &'o Outage>) -> f
 /// The disturbing faults until the cluster had to recover from them, each with its place.
 fn causes<'f>(facts: &'f Facts) -> Spans<(usize, &'f FaultFact)> {
     let within_ms = facts.run.info.scenario.recovery.within.as_ms();
-    let span = |(place, fault): (usize, &'f FaultFact)| {
-        (fault.requested_ms, fault.over_ms().unwrap_or(f64::INFINITY) + within_ms, (place, fault))
+    let span = |(index, fault): (usize, &'f FaultFact)| {
+        (fault.requested_ms, fault.over_ms().unwrap_or(f64::INFINITY) + within_ms, (index, fault))
     };
     facts.disturbing_faults().enumerate().map(span).collect()
 }

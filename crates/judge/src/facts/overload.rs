@@ -181,11 +181,11 @@ impl Facts<'_> {
             let loads = loads.filter(|(index, _)| info.scenario.is_from_audit_log(*index) == is_logged);
             loads.fold(0.0, |sum, (_, load)| sum + load.rate.highest())
         };
-        let own = rate(false);
+        let unloaded_rate = rate(false);
         let logged = rate(true);
-        let mut text = format!("{:.0} requests a second", own + logged);
+        let mut text = format!("{:.0} requests a second", unloaded_rate + logged);
         if logged > 0.0 {
-            text += &format!(" ({own:.0} of the scenario, {logged:.0} of --audit-log)");
+            text += &format!(" ({unloaded_rate:.0} of the scenario, {logged:.0} of --audit-log)");
         }
         if info.side_by_side > 1 {
             text += " and of parallel runs";

@@ -74,9 +74,9 @@ impl ShortJournal {
         if let Event::Indices { node, samples } = &entry.event
             && !self.is_ending
         {
-            let place = *self.indices.entry(node.clone()).or_insert(self.entries.len());
+            let index = *self.indices.entry(node.clone()).or_insert(self.entries.len());
             if let Some(Entry { t_ms, event: Event::Indices { samples: kept, .. } }) =
-                self.entries.get_mut(place)
+                self.entries.get_mut(index)
             {
                 *t_ms = t_ms.max(entry.t_ms);
                 if self.watched_until_ms.is_some_and(|until_ms| entry.t_ms <= until_ms) {

@@ -25,8 +25,8 @@ impl Facts<'_> {
             start_ms: steady.start_ms,
             end_ms: steady.end_ms,
         });
-        let after = faults.iter().enumerate().filter_map(|(place, fault)| {
-            let end_ms = match faults.get(place + 1) {
+        let after = faults.iter().enumerate().filter_map(|(index, fault)| {
+            let end_ms = match faults.get(index + 1) {
                 Some(next) => next.requested_ms,
                 None => self.phase(Phase::Recovery)?.end_ms,
             };

@@ -113,7 +113,7 @@ fn stage(facts: &Facts, index: usize, rate: f64, start_ms: f64, end_ms: f64) -> 
     let fast = bound.is_none_or(|bound| bound.holds(p99_us as f64));
     let complete = achieved >= MIN_ACHIEVED_SHARE * rate;
     let holds = fast && complete && error_percent <= STAGE_ERROR_PERCENT_MAX;
-    let doubt = if holds {
+    let uncertainty = if holds {
         None
     } else {
         bound.and_then(|bound| {
@@ -150,7 +150,7 @@ fn stage(facts: &Facts, index: usize, rate: f64, start_ms: f64, end_ms: f64) -> 
         samples: counts.all,
         nodes: nodes.len(),
         holds,
-        doubt,
+        doubt: uncertainty,
     })
 }
 

@@ -43,11 +43,13 @@ impl Facts<'_> {
         add: impl Fn(&mut T, &KeyHistory, &ReusedVersions) + Sync,
     ) -> Vec<T> {
         if let Some(survey) = self.survey.get() {
-            return self.history().by_secret(|own, secret| add(own, secret, &survey.reused_versions));
+            return self
+                .history()
+                .by_secret(|accumulated, secret| add(accumulated, secret, &survey.reused_versions));
         }
         let cuts = Cuts::from_facts(self);
         let bound = self.staleness_bound();
-        let found = self.history().by_secret(|(survey, own): &mut (Survey, T), secret| {
+        let found = self.history().by_secret(|(survey, accumulated): &mut (Survey, T), secret| {
             let Survey { reused_versions, staleness, lacking } = survey;
             find_reused_versions(secret, reused_versions);
             let reads = stale_sessions::find(secret, |anomaly| {
@@ -57,13 +59,13 @@ impl Facts<'_> {
                 staleness.add(secret.key, anomaly, bound);
             });
             staleness.reads += reads;
-            add(own, secret, reused_versions);
+            add(accumulated, secret, reused_versions);
         });
-        let (surveys, own): (Vec<_>, Vec<_>) = found.into_iter().unzip();
+        let (surveys, accumulated): (Vec<_>, Vec<_>) = found.into_iter().unzip();
         // Nobody waits for another thread's survey: a thread that works in parallel may take up a task that
         // needs it.
         let _ = self.survey.set(surveys.into_iter().reduce(Survey::merge).unwrap_or_default());
-        own
+        accumulated
     }
 }
 

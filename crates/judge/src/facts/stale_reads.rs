@@ -47,7 +47,7 @@ impl Cut<'_> {
 
 pub(super) struct Cuts<'f> {
     all: Vec<Cut<'f>>,
-    places: Spans<usize>,
+    indices: Spans<usize>,
     /// When each node was cut off for the first time.
     first_ms: BTreeMap<&'f NodeId, f64>,
 }
@@ -73,7 +73,7 @@ impl<'f> Cuts<'f> {
         }
         let extents = all.iter().map(Cut::extent_ms).zip(0..);
         Self {
-            places: extents.map(|((from_ms, to_ms), place)| (from_ms, to_ms, place)).collect(),
+            indices: extents.map(|((from_ms, to_ms), index)| (from_ms, to_ms, index)).collect(),
             all,
             first_ms,
         }
@@ -125,18 +125,18 @@ impl Lacking {
         };
         let oldest = Some((stale.by_us(), Reverse((load, read.id))));
         let behind = Behind { stale: 1, versions: stale.versions, oldest, after_heal_ms: None };
-        let mut add = |place, behind| self.0.entry(place).or_default().add(behind);
+        let mut add = |index, behind| self.0.entry(index).or_default().add(behind);
         let sent_ms = read.sent_ms();
         let done_ms = read.done_ms();
         let newer_ms = sent_ms - stale.by_us() as f64 / 1e3;
-        for &place in cuts.places.touching(newer_ms, sent_ms) {
-            let cut = &cuts.all[place];
-            let healed_ms = cuts.all[place].healed_ms();
+        for &index in cuts.indices.touching(newer_ms, sent_ms) {
+            let cut = &cuts.all[index];
+            let healed_ms = cuts.all[index].healed_ms();
             if cut.has(shape, sent_ms, done_ms) {
-                add(Some(place), behind);
+                add(Some(index), behind);
             }
             if shape.node.as_ref() == Some(cut.node) && sent_ms >= healed_ms && newer_ms < healed_ms {
-                add(Some(place), Behind { after_heal_ms: Some(sent_ms - healed_ms), ..Behind::default() });
+                add(Some(index), Behind { after_heal_ms: Some(sent_ms - healed_ms), ..Behind::default() });
             }
         }
         if cuts.is_apart(shape, done_ms) {
@@ -145,7 +145,7 @@ impl Lacking {
     }
 
     pub fn merge(mut self, other: Self) -> Self {
-        other.0.into_iter().for_each(|(place, behind)| self.0.entry(place).or_default().add(behind));
+        other.0.into_iter().for_each(|(index, behind)| self.0.entry(index).or_default().add(behind));
         self
     }
 }
@@ -155,14 +155,14 @@ pub fn stale_reads(facts: &Facts) -> Vec<StaleReads> {
     let cuts = Cuts::from_facts(facts);
     let reads = facts.of_loads(|load| load.workload.reads_a_secret());
     let mut rows = Vec::new();
-    for (place, cut) in cuts.all.iter().enumerate() {
+    for (index, cut) in cuts.all.iter().enumerate() {
         let (from_ms, to_ms) = cut.extent_ms();
         let within = reads.sent_within(from_ms, to_ms).filter(|op| cut.has(op, op.sent_ms(), op.done_ms()));
         rows.push(StaleReads {
             fault: Some(cut.fault.id.clone()),
             node: Some(cut.node.clone()),
             cut_off_ms: Some(cut.times.iter().map(|(from_ms, until_ms)| until_ms - from_ms).sum()),
-            ..measure(facts, Some(place), within, cut.first_ms())
+            ..measure(facts, Some(index), within, cut.first_ms())
         });
     }
     if !rows.is_empty() {
@@ -178,7 +178,7 @@ pub fn stale_reads(facts: &Facts) -> Vec<StaleReads> {
 
 fn measure<'h>(
     facts: &Facts,
-    place: Option<usize>,
+    index: Option<usize>,
     reads: impl Iterator<Item = Request<'h>>,
     first_ms: f64,
 ) -> StaleReads {
@@ -189,7 +189,7 @@ fn measure<'h>(
         *(if op.is_ok() { &mut answered } else { &mut unanswered }) += 1;
         last_us = last_us.max(op.is_ok().then_some(op.done_us));
     }
-    let behind = facts.survey().lacking.0.get(&place).copied().unwrap_or_default();
+    let behind = facts.survey().lacking.0.get(&index).copied().unwrap_or_default();
     StaleReads {
         fault: None,
         node: None,

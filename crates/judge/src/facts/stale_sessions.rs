@@ -86,7 +86,7 @@ fn find_among(
     take: &mut impl FnMut(Anomaly),
 ) -> u64 {
     // All that a client did, and its writes. Needed only where a response was older than some write.
-    let mut own: HashMap<(u16, bool), Newer> = HashMap::default();
+    let mut by_session: HashMap<(u16, bool), Newer> = HashMap::default();
     let mut by_client: Option<HashMap<Option<u16>, Vec<VersionedOp>>> = None;
     let mut reads = 0;
     let mut known = 0;
@@ -98,13 +98,13 @@ fn find_among(
         }
         let Some(&newer) = writes.before(age, op.sent_us) else { continue };
         let missed = op.client().and_then(|client| {
-            let own = own.entry((client, is_read)).or_insert_with(|| {
+            let newer = by_session.entry((client, is_read)).or_insert_with(|| {
                 let by_client = by_client.get_or_insert_with(|| group_by_client(operations));
                 Newer::new(
                     by_client[&Some(client)].iter().copied().filter(|it| is_read || is_write(it)).collect(),
                 )
             });
-            own.before(age, op.sent_us).copied()
+            newer.before(age, op.sent_us).copied()
         });
         if is_read {
             take(Anomaly::Stale(Stale { read: *op, newer, missed, versions: writes.lacking(age, op) }));

@@ -55,9 +55,9 @@ pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
     let mut unseen: BTreeMap<Gauge, f64> = BTreeMap::new();
     for gauge in Gauge::ALL {
         for node in owners(info, gauge) {
-            let own: Vec<&Sample> =
+            let samples_of_gauge: Vec<&Sample> =
                 samples.all.iter().filter(|sample| belongs(sample, gauge, node)).collect();
-            let Some(last) = own.last() else { continue };
+            let Some(last) = samples_of_gauge.last() else { continue };
             let stretches = longest(samples.stretches(gauge, node), last);
             let mut judged = Vec::new();
             for (stretch, found) in stretches.iter().filter_map(|it| Some((it, judge.judge(it)?))) {
@@ -68,7 +68,7 @@ pub fn assess(info: &RunInfo, journal: &[Entry]) -> Assessment {
                 *slope = slope.max(found.shape.slope_max);
                 judged.push(found);
             }
-            let unjudged = unjudged(gauge, node, &own, &stretches, step_ms);
+            let unjudged = unjudged(gauge, node, &samples_of_gauge, &stretches, step_ms);
             let found = match judged.into_iter().max_by_key(|it| it.trend) {
                 Some(worst) => with_trend(unjudged, worst),
                 None => unjudged,
@@ -133,10 +133,10 @@ fn sensitivity(series: &[GrowthSeries], unseen: &BTreeMap<Gauge, f64>) -> String
     let mut rates = Vec::new();
     let mut exempt = Vec::new();
     for (gauge, slope) in unseen {
-        let own = || series.iter().filter(|series| series.gauge == *gauge);
-        if own().all(|series| series.trend <= Trend::Slow) {
+        let series_of_gauge = || series.iter().filter(|series| series.gauge == *gauge);
+        if series_of_gauge().all(|series| series.trend <= Trend::Slow) {
             rates.push(format!("{} {}", gauge.words(), rate(*gauge, *slope)));
-        } else if own().all(|series| verdict(series) == Verdict::Pass) {
+        } else if series_of_gauge().all(|series| verdict(series) == Verdict::Pass) {
             exempt.push(gauge.words());
         }
     }
@@ -166,15 +166,15 @@ fn longest<'r>(mut stretches: Vec<Stretch<'r>>, last: &Sample) -> Vec<Stretch<'r
 fn unjudged(
     gauge: Gauge,
     node: Option<&NodeId>,
-    own: &[&Sample],
+    samples: &[&Sample],
     stretches: &[Stretch],
     step_ms: f64,
 ) -> GrowthSeries {
     let mut steps: Vec<Vec<f64>> = vec![Vec::new(); STEPS];
-    for sample in own {
+    for sample in samples {
         steps[((sample.t_ms / step_ms) as usize).min(STEPS - 1)].extend(sample.value(gauge));
     }
-    let values = || own.iter().filter_map(|sample| sample.usage.used.get(&gauge).copied());
+    let values = || samples.iter().filter_map(|sample| sample.usage.used.get(&gauge).copied());
     let watched_s = stretches.iter().map(Stretch::watched_ms).fold(0.0, f64::max) / 1e3;
     let needed = span(trend::span_min_ms(gauge));
     GrowthSeries {
@@ -216,20 +216,22 @@ pub fn subject(series: &GrowthSeries) -> String {
 }
 
 fn is_measured(series: &[GrowthSeries], gauge: Gauge, node: &NodeId) -> bool {
-    series.iter().any(|series| series.gauge == gauge && series.node.as_ref().is_none_or(|own| own == node))
+    series
+        .iter()
+        .any(|series| series.gauge == gauge && series.node.as_ref().is_none_or(|candidate| candidate == node))
 }
 
 /// One sentence for each reason, with the gauges and nodes that it concerns.
 fn not_measured(info: &RunInfo, samples: &Samples, series: &[GrowthSeries]) -> Vec<String> {
     let mut found: BTreeMap<(&str, Vec<&str>), Vec<&str>> = BTreeMap::new();
     for node in info.nodes.iter().map(|node| &node.id) {
-        let own = || samples.all.iter().map(|sample| sample.usage).filter(|usage| usage.node == *node);
-        let no_metrics = own().rev().find_map(|usage| usage.no_metrics.as_deref());
+        let usages = || samples.all.iter().map(|sample| sample.usage).filter(|usage| usage.node == *node);
+        let no_metrics = usages().rev().find_map(|usage| usage.no_metrics.as_deref());
         let mut missing: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
         for gauge in Gauge::ALL.into_iter().filter(|gauge| !is_measured(series, *gauge, node)) {
             let reason = match gauge {
-                _ if own().next().is_none() => "there is no sample",
-                Gauge::Leases if !own().any(|usage| usage.role == Role::Active) => continue,
+                _ if usages().next().is_none() => "there is no sample",
+                Gauge::Leases if !usages().any(|usage| usage.role == Role::Active) => continue,
                 Gauge::Store | Gauge::RaftLog => "no Raft storage is visible on this machine",
                 _ => no_metrics.unwrap_or("sys/metrics has no such metric"),
             };
@@ -254,8 +256,8 @@ fn gaps(growth: &Growth, active_judged: &BTreeSet<Gauge>) -> Vec<String> {
     let mut gaps = Vec::new();
     for gauge in Gauge::ALL {
         let is_open = |series: &&GrowthSeries| verdict(series) == Verdict::Inconclusive;
-        let own = series.iter().filter(|series| series.gauge == gauge);
-        match own.clone().filter(is_open).max_by_key(|series| series.trend) {
+        let series_of_gauge = series.iter().filter(|series| series.gauge == gauge);
+        match series_of_gauge.clone().filter(is_open).max_by_key(|series| series.trend) {
             Some(open) if open.trend == Trend::TooShort => {
                 gaps.push(format!("{}: {}", subject(open), open.note))
             }

@@ -62,7 +62,7 @@ pub fn classify(points: &[Point], material: f64, span_min_ms: f64) -> Shape {
         // One tooth of a slow saw is no new high. The end of a cache's curve is no steeper than what came
         // before.
         let is_new = late.value - highest > late.slope * span_ms / 2.0
-            && late.slope > 2.0 * Line::through(&floors(&before[before.len() - length..])).slope;
+            && late.slope > 2.0 * FittedLine::through(&floors(&before[before.len() - length..])).slope;
         if is_new && late.kind != Kind::Level {
             let is_long = length as f64 >= points.len() as f64 * LATE_MIN;
             shape = Shape { kind: if is_long { late.kind } else { Kind::Rising }, ..late };
@@ -74,15 +74,15 @@ pub fn classify(points: &[Point], material: f64, span_min_ms: f64) -> Shape {
 fn fit(window: &[Point], material: f64) -> Shape {
     let bins = floors(window);
     let (early, late) = bins.split_at(BINS / 2);
-    let whole = Line::through(&bins[..]);
-    let early = Line::through(early);
-    let late = Line::through(late);
+    let whole = FittedLine::through(&bins[..]);
+    let early = FittedLine::through(early);
+    let late = FittedLine::through(late);
     let from_ms = window[0].0;
     let middle_ms = window[window.len() / 2].0;
     let until_ms = window[window.len() - 1].0;
     let material_slope = material / (until_ms - middle_ms).max(1.0);
 
-    let rises = |line: &Line, errors: f64| line.slope > material_slope.max(errors * line.error);
+    let rises = |line: &FittedLine, errors: f64| line.slope > material_slope.max(errors * line.error);
     let upper = late.slope + 2.0 * late.error;
     let has_ended = !rises(&late, 3.0) && (!rises(&whole, 4.0) || upper < early.slope / 4.0);
     let is_level = upper < material_slope || has_ended;
@@ -94,7 +94,7 @@ fn fit(window: &[Point], material: f64) -> Shape {
         && whole.slope >= SLOWING * early.slope;
     // A rise that is too small to be called a leak still counts here. Both lines bound a rise that lasts,
     // unless the second half is clearly steeper.
-    let bound = |line: &Line| line.slope.max(0.0) + 3.0 * line.error;
+    let bound = |line: &FittedLine| line.slope.max(0.0) + 3.0 * line.error;
     let is_steeper = late.slope - 2.0 * late.error > bound(&whole);
     let unseen = if is_steeper { bound(&late) } else { bound(&late).min(bound(&whole)) };
     let beside_step = range_beside_one_step(&bins);
@@ -134,21 +134,21 @@ pub fn quantile(values: impl IntoIterator<Item = f64>, share: f64) -> f64 {
     let mut sorted: Vec<f64> = values.into_iter().collect();
     sorted.sort_by(f64::total_cmp);
     let Some(last) = sorted.len().checked_sub(1) else { return f64::NAN };
-    let place = last as f64 * share;
-    let below = sorted[place.floor() as usize];
-    let above = sorted[place.ceil() as usize];
-    below + (above - below) * place.fract()
+    let index = last as f64 * share;
+    let below = sorted[index.floor() as usize];
+    let above = sorted[index.ceil() as usize];
+    below + (above - below) * index.fract()
 }
 
 /// A line of least squares.
-struct Line {
+struct FittedLine {
     centre: Point,
     slope: f64,
     /// The standard error of the slope.
     error: f64,
 }
 
-impl Line {
+impl FittedLine {
     fn through(points: &[Point]) -> Self {
         let sum = |term: &dyn Fn(&Point) -> f64| points.iter().map(term).sum::<f64>();
         let count = points.len() as f64;

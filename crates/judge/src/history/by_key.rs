@@ -91,20 +91,23 @@ impl Pile<'_> {
     /// Calls `take` with the operations of each of these keys.
     fn load(self, keys: &RangeInclusive<u32>, ops: &mut Vec<KeyOp>, take: &mut dyn FnMut(u32, &[KeyOp])) {
         let mut blocks = Vec::new();
-        let mut places = HashMap::<u32, Vec<[u32; 2]>>::default();
+        let mut positions = HashMap::<u32, Vec<[u32; 2]>>::default();
         for mut block in self.piles.blocks(self.number, self.scratch) {
             if *keys != ALL_KEYS {
                 block.retain(KEY, |key| keys.contains(&(key as u32)));
             }
             for row in 0..block.rows {
-                places.entry(block.get(row, KEY) as u32).or_default().push([blocks.len() as u32, row as u32]);
+                positions
+                    .entry(block.get(row, KEY) as u32)
+                    .or_default()
+                    .push([blocks.len() as u32, row as u32]);
             }
             blocks.extend(Some(block).filter(|block| block.rows > 0));
         }
-        for (key, places) in places {
+        for (key, positions) in positions {
             ops.clear();
-            for (number, &[block, row]) in places.iter().enumerate() {
-                if let Some(&[block, row]) = places.get(number + ROWS_AHEAD) {
+            for (number, &[block, row]) in positions.iter().enumerate() {
+                if let Some(&[block, row]) = positions.get(number + ROWS_AHEAD) {
                     blocks[block as usize].prefetch(row as usize);
                 }
                 ops.push(KeyOp::from_row(blocks[block as usize].row(row as usize), self.shapes));
@@ -158,9 +161,9 @@ fn by_kind(ops: &[KeyOp]) -> [Vec<&KeyOp>; 2] {
     let mut writes: Vec<_> = ops.iter().collect();
     let mut others: Vec<_> = ops.iter().collect();
     let mut count = 0;
-    for (place, op) in ops.iter().enumerate() {
+    for (index, op) in ops.iter().enumerate() {
         writes[count] = op;
-        others[place - count] = op;
+        others[index - count] = op;
         count += usize::from(op.op.stores_a_version());
     }
     writes.truncate(count);

@@ -188,7 +188,7 @@ impl History {
 
     /// The places of the operations of the wanted kinds, in order. Only for probes, the database and
     /// certificates.
-    pub fn places(&self, is_wanted: impl Fn(Workload) -> bool) -> impl Iterator<Item = u32> {
+    pub fn indices(&self, is_wanted: impl Fn(Workload) -> bool) -> impl Iterator<Item = u32> {
         let rows = self.of_engines.blocks(0, &self.scratch).flat_map(packed::Packed::into_rows);
         rows.filter(move |[_, shape]| is_wanted(self.shapes[*shape as usize].op)).map(|[at, _]| at as u32)
     }

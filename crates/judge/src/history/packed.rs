@@ -119,8 +119,8 @@ pub fn pack<const N: usize>(
         let start = bytes.len();
         bytes.resize(start + layout.room_for(rows.len()), 0);
         let bytes = &mut bytes[start..];
-        for (number, place) in order.enumerate() {
-            let mut row = rows[place];
+        for (number, index) in order.enumerate() {
+            let mut row = rows[index];
             (0..N).for_each(|column| row[column] = row[column].wrapping_sub(lowest[column]));
             layout.put(&row, number, bytes);
         }
@@ -145,10 +145,10 @@ impl<const N: usize> Packed<N> {
         WORD + column * (WORD + 1)
     }
 
-    pub fn read(place: &Range<u64>, scratch: &Scratch) -> Self {
-        let length = (place.end - place.start) as usize + WINDOW;
+    pub fn read(range: &Range<u64>, scratch: &Scratch) -> Self {
+        let length = (range.end - range.start) as usize + WINDOW;
         let mut bytes = Vec::with_capacity(length);
-        scratch.read(place, &mut bytes);
+        scratch.read(range, &mut bytes);
         bytes.resize(length, 0);
         let lowest = std::array::from_fn(|column| word_at(&bytes, Self::header(column)));
         let widths = std::array::from_fn(|column| bytes[Self::header(column) + WORD]);

@@ -80,7 +80,7 @@ impl<const N: usize> Piles<N> {
 
     /// The rows keep the order in which they were pushed.
     pub fn blocks(&self, pile: usize, scratch: &Scratch) -> impl Iterator<Item = Packed<N>> {
-        self.piles[pile].blocks.iter().map(|place| Packed::read(place, scratch))
+        self.piles[pile].blocks.iter().map(|range| Packed::read(range, scratch))
     }
 }
 

@@ -217,7 +217,7 @@ impl<'h> Requests<'h> {
             }) {
                 let mut group = summary.served;
                 if group.is_none() {
-                    let rows = Block::read(&summary.place, scratch).into_rows().map(Times::from_row);
+                    let rows = Block::read(&summary.range, scratch).into_rows().map(Times::from_row);
                     let served = rows.filter(|times| shapes[times.shape as usize].is_served);
                     groups.extend(
                         served
@@ -251,7 +251,7 @@ impl<'h> Requests<'h> {
 /// `None` if the block has no row within the range.
 fn open(summary: &Summary, us: &Range<u64>, scratch: &Scratch) -> Option<(Block, Range<usize>)> {
     let block = (summary.first_us < us.end && us.start <= summary.last_us)
-        .then(|| Block::read(&summary.place, scratch))?;
+        .then(|| Block::read(&summary.range, scratch))?;
     let rows = rows_within(&block, us);
     if rows.is_empty() { None } else { Some((block, rows)) }
 }
@@ -311,14 +311,14 @@ impl<'h> Iterator for Sorted<'h> {
             self.open_blocks();
         }
         let mut head = self.heads.peek_mut()?;
-        let Reverse((_, _, place)) = *head;
-        let (block, rows) = self.open[place].as_mut()?;
+        let Reverse((_, _, index)) = *head;
+        let (block, rows) = self.open[index].as_mut()?;
         let request = Request::from_row(block.row(rows.next()?), self.shapes);
         if Range::is_empty(rows) {
             PeekMut::pop(head);
-            self.open[place] = None;
+            self.open[index] = None;
         } else {
-            *head = Reverse((block.get(rows.start, TIME), block.get(rows.start, ID), place));
+            *head = Reverse((block.get(rows.start, TIME), block.get(rows.start, ID), index));
         }
         Some(request)
     }

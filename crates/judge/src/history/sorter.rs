@@ -218,7 +218,7 @@ impl Sorter {
             self.totals[shape as usize].add(due_us, sent_us, done_us);
             let times = Times { id, due_us, sent_us, done_us, at, shape, number: None };
             let is_served = Shape::serves(op.outcome, op.error);
-            self.loads[place_of(load, others)].push(due_us, times, is_served, block, scratch);
+            self.loads[index_of(load, others)].push(due_us, times, is_served, block, scratch);
             if op.op.stores_a_version() {
                 self.writes.push(sent_us, Times { number: index, ..times }, is_served, block, scratch);
             } else if tells_key_version(op.op, op.outcome) {
@@ -256,8 +256,8 @@ impl Sorter {
         self.totals.resize(shapes.len(), Total::NONE);
         let numbers =
             |is_in: &dyn Fn(&Shape) -> bool| (0..shapes.len()).filter(|at| is_in(&shapes[*at])).collect();
-        for (place, timeline) in self.loads.iter_mut().enumerate() {
-            timeline.finish(numbers(&|shape| place_of(shape.load, others) == place), &mut scratch);
+        for (index, timeline) in self.loads.iter_mut().enumerate() {
+            timeline.finish(numbers(&|shape| index_of(shape.load, others) == index), &mut scratch);
         }
         self.writes.finish(numbers(&|shape| shape.op.stores_a_version()), &mut scratch);
         self.key_versions.finish(numbers(&|shape| tells_key_version(shape.op, shape.outcome)), &mut scratch);
@@ -286,7 +286,7 @@ impl Sorter {
 }
 
 #[inline]
-fn place_of(load: Option<u16>, others: usize) -> usize {
+fn index_of(load: Option<u16>, others: usize) -> usize {
     load.map_or(others, usize::from).min(others)
 }
 

@@ -75,7 +75,7 @@ impl Counts {
 }
 
 pub struct Summary {
-    pub place: Range<u64>,
+    pub range: Range<u64>,
     pub first_us: u64,
     pub last_us: u64,
     pub counts: Counts,
@@ -121,19 +121,19 @@ impl Timeline {
         let rows = &self.unpacked;
         // Most rows are in order already, and the others belong only a few places earlier.
         let mut order: Vec<usize> = (0..rows.len()).collect();
-        let rank = |place: usize| u128::from(rows[place][TIME]) << 64 | u128::from(rows[place][ID]);
+        let rank = |index: usize| u128::from(rows[index][TIME]) << 64 | u128::from(rows[index][ID]);
         let mut moves = 0;
-        for place in 1..rows.len() {
-            let own = rank(place);
-            let mut free = place;
-            while free > 0 && rank(order[free - 1]) > own {
+        for index in 1..rows.len() {
+            let this_rank = rank(index);
+            let mut free = index;
+            while free > 0 && rank(order[free - 1]) > this_rank {
                 order[free] = order[free - 1];
                 free -= 1;
             }
-            order[free] = place;
-            moves += place - free;
+            order[free] = index;
+            moves += index - free;
             if moves > NEAR * rows.len() {
-                order.sort_by_key(|place| rank(*place));
+                order.sort_by_key(|index| rank(*index));
                 break;
             }
         }
@@ -141,7 +141,7 @@ impl Timeline {
         let first_us = rows[*first][TIME];
         let last_us = rows[*last][TIME];
         self.blocks.push(Summary {
-            place: pack(rows, order.into_iter(), scratch),
+            range: pack(rows, order.into_iter(), scratch),
             first_us,
             last_us,
             counts: std::mem::take(&mut self.counts),
@@ -218,7 +218,7 @@ mod tests {
             }
             timeline.finish(Vec::new(), &mut scratch);
             expected.sort();
-            let rows = timeline.blocks.iter().flat_map(|block| Block::read(&block.place, &scratch).into_rows());
+            let rows = timeline.blocks.iter().flat_map(|block| Block::read(&block.range, &scratch).into_rows());
             assert_eq!(rows.map(Times::from_row).map(|it| (it.due_us, it.id, it.at)).collect::<Vec<_>>(), expected);
         }
     }

@@ -14,14 +14,14 @@ const FELT_FOR_MS: f64 = 5_000.0;
 
 pub fn check(facts: &Facts) -> Checked {
     let actions = &facts.run.info.scenario.actions;
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let mut violations = Vec::new();
     let mut checked = 0;
     for (number, action) in (1..).zip(actions) {
         let id = format!("a{number}");
         let what = format!("{id} ({})", action.words());
         let Some((entry, ended)) = action_end(facts, &id) else {
-            doubts.push(format!("{what} was not done, or did not end before the run was over"));
+            uncertainties.push(format!("{what} was not done, or did not end before the run was over"));
             continue;
         };
         checked += 1;
@@ -43,14 +43,14 @@ pub fn check(facts: &Facts) -> Checked {
         if is_incomplete(ended) {
             found.summary = sentences([found.summary, seal_fault(facts, ended.sent_ms, entry.t_ms)]);
             violations.push(found);
-        } else if let Some(doubt) = doubt(facts, action, ended, entry.t_ms) {
-            doubts.push(format!("{}; {doubt}", found.summary));
+        } else if let Some(uncertainty) = uncertainty_of(facts, action, ended, entry.t_ms) {
+            uncertainties.push(format!("{}; {uncertainty}", found.summary));
         } else {
             found.details.is_only_late = can_come_from_slowness(ended.status);
             violations.push(found);
         }
     }
-    Checked::new(checked, doubts, violations)
+    Checked::new(checked, uncertainties, violations)
 }
 
 /// Whether a request that should have been refused has succeeded, or has got past the policies.
@@ -87,7 +87,7 @@ pub(crate) fn action_end<'f>(facts: &Facts<'f>, id: &str) -> Option<(&'f Entry, 
 }
 
 /// Why a failed action says nothing against the server; `None` if it does.
-fn doubt(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> Option<String> {
+fn uncertainty_of(facts: &Facts, action: &Action, ended: &ActionEnded, end_ms: f64) -> Option<String> {
     if ended.unsent.is_some() {
         return Some("the server was not asked".to_owned());
     }

@@ -17,16 +17,16 @@ type Responses<'f> = BTreeMap<&'f NodeId, (&'f Entry, &'f NodeAnswered)>;
 pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
     let first = answers(facts, number, false);
     let last = answers(facts, number, true);
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let mut violations = Vec::new();
     for (asked, when) in [(&first, "after the timeline"), (&last, "at the end of the run")] {
         if asked.is_empty() {
-            doubts.push(format!("no node was asked {when}"));
+            uncertainties.push(format!("no node was asked {when}"));
             continue;
         }
         let nodes = facts.running_at_end().into_iter();
         let missing = nodes.filter(|id| expected.on == NodeSelector::Each && !asked.contains_key(id));
-        doubts.extend(missing.map(|id| format!("{id} was not asked {when}")));
+        uncertainties.extend(missing.map(|id| format!("{id} was not asked {when}")));
     }
     let silent = |response: &NodeAnswered, when: &str| {
         let node = &response.node;
@@ -35,11 +35,11 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
     };
     for (entry, response) in first.values() {
         if response.status.is_none() {
-            doubts.push(silent(response, "after the timeline"));
+            uncertainties.push(silent(response, "after the timeline"));
         } else if !expected.is_met_by(response)
             && response.asked_for_ms + 1.0 < expected.within.0.as_secs_f64() * 1e3
         {
-            doubts.push(format!("{} was not asked for long enough after the timeline", response.node));
+            uncertainties.push(format!("{} was not asked for long enough after the timeline", response.node));
         } else if !expected.is_met_by(response) {
             let node = &response.node;
             let at_s = response.sent_ms / 1e3;
@@ -60,7 +60,7 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
         let was_wrong =
             first.get(node).is_some_and(|(_, before)| before.status.is_some() && !expected.is_met_by(before));
         if response.status.is_none() {
-            doubts.push(silent(response, "at the end of the run"));
+            uncertainties.push(silent(response, "at the end of the run"));
         } else if !expected.is_met_by(response) && !was_wrong {
             let at_s = response.sent_ms / 1e3;
             let came = expected.describe_actual(response);
@@ -70,7 +70,7 @@ pub fn check(facts: &Facts, number: usize, expected: &Assertion) -> Checked {
             violations.push(unmet(Code::ExpectationNoLongerMet, summary, expected, (entry, response)));
         }
     }
-    Checked::new((first.len() + last.len()) as u64, doubts, violations)
+    Checked::new((first.len() + last.len()) as u64, uncertainties, violations)
 }
 
 fn unmet(

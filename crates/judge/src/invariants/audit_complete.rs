@@ -29,22 +29,24 @@ pub fn check(facts: &Facts) -> Checked {
     let Some(read) = facts.audit_read() else {
         return Checked::undecided("the audit files were not read");
     };
-    let mut doubts = audit_doubts(facts, read);
+    let mut uncertainties = audit_doubts(facts, read);
     let checked = read.acknowledged.saturating_sub(read.unjoinable);
     let (missing, unlisted) = missing(facts, read);
     if read.missing_total > 0 && missing.is_empty() {
-        doubts.insert(0, format!("{} acknowledged requests were not found", read.missing_total));
+        uncertainties.insert(0, format!("{} acknowledged requests were not found", read.missing_total));
     }
     if checked == 0 {
-        doubts.push("no acknowledged request could be searched for".into());
+        uncertainties.push("no acknowledged request could be searched for".into());
     }
     if read.unjoinable > 0 {
-        doubts.push(format!("{} acknowledged requests have no unique id to search for", read.unjoinable));
+        uncertainties
+            .push(format!("{} acknowledged requests have no unique id to search for", read.unjoinable));
     }
-    let coverage = if doubts.is_empty() && unlisted == 0 { Verdict::Pass } else { Verdict::Inconclusive };
+    let coverage =
+        if uncertainties.is_empty() && unlisted == 0 { Verdict::Pass } else { Verdict::Inconclusive };
     let more = not_listed("violations", unlisted);
     let violations = missing.into_iter().chain(repeated(facts)).collect();
-    let note = sentences(doubts.into_iter().chain(more).chain([broken(read), lacking(read)]));
+    let note = sentences(uncertainties.into_iter().chain(more).chain([broken(read), lacking(read)]));
     Checked { checked, coverage, note, violations }
 }
 
@@ -60,7 +62,7 @@ fn missing(facts: &Facts, read: &AuditRead) -> (Vec<Violation>, usize) {
     }
     let ids: foldhash::HashSet<u64> = read.missing.iter().flat_map(|it| &it.operations).copied().collect();
     let all = facts.history().all();
-    let places: BTreeMap<u64, u32> =
+    let indices: BTreeMap<u64, u32> =
         all.iter().filter(|op| ids.contains(&op.id)).map(|op| (op.id, op.at)).collect();
     let mut with_power: BTreeMap<usize, (Operation, u64)> = BTreeMap::new();
     let mut violations = Vec::new();
@@ -69,7 +71,7 @@ fn missing(facts: &Facts, read: &AuditRead) -> (Vec<Violation>, usize) {
         let ops: Vec<_> = missing
             .operations
             .iter()
-            .filter_map(|id| places.get(id))
+            .filter_map(|id| indices.get(id))
             .map(|at| facts.operation(*at).into_owned())
             .collect();
         let count = missing.acknowledged.saturating_sub(missing.whole);

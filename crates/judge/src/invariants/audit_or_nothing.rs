@@ -8,7 +8,7 @@ use super::no_ack_window::{self, Labels, Sent, Silenced};
 use crate::facts::{Facts, FaultFact};
 use vaultquake_model::{Disk, ResourceFault, ViolationCode as Code};
 
-const WORDS: Labels = Labels {
+const LABELS: Labels = Labels {
     code: Code::AcknowledgedWithoutAudit,
     what: "a request",
     whom: "a node that could not audit",
@@ -33,7 +33,7 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    no_ack_window::check(facts, &silenced(facts), &Sent::of_loads(facts), &WORDS)
+    no_ack_window::check(facts, &silenced(facts), &Sent::of_loads(facts), &LABELS)
 }
 
 #[cfg(test)]

@@ -39,7 +39,7 @@ enum Wrong {
 }
 
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct CasFindings {
     /// The number of versions for which a check-and-set was acknowledged.
     acknowledged: u64,
     /// The number of versions that more than one check-and-set expected.
@@ -50,7 +50,7 @@ pub(super) struct Found {
     repeated: Vec<(u32, KeyOp)>,
 }
 
-impl Found {
+impl CasFindings {
     pub fn add(&mut self, facts: &Facts, secret: &KeyHistory) {
         let mut undecided = Vec::<KeyOp>::new();
         let mut reported = HashSet::default();
@@ -145,22 +145,22 @@ fn describe(facts: &Facts, at: u32, wrong: Wrong) -> Violation {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    conclude(facts, facts.history().by_secret(|found: &mut Found, secret| found.add(facts, secret)))
+    conclude(facts, facts.history().by_secret(|found: &mut CasFindings, secret| found.add(facts, secret)))
 }
 
-pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
-    let Found { acknowledged, contended, wrong, repeated } =
-        found.into_iter().fold(Found::default(), Found::merge);
+pub(super) fn conclude(facts: &Facts, found: Vec<CasFindings>) -> Checked {
+    let CasFindings { acknowledged, contended, wrong, repeated } =
+        found.into_iter().fold(CasFindings::default(), CasFindings::merge);
     let violations = listed(wrong, |at, wrong| describe(facts, at, wrong));
     let first_retry = repeated.iter().min_by_key(|(_, op)| op.at);
     let effect = "it was stored, and then rejected";
-    let doubts = [
+    let uncertainties = [
         first_retry.map_or_else(String::new, |(key, op)| facts.describe_retry(*key, op, effect)),
         when(acknowledged == 0, "no check-and-set was acknowledged"),
         when(contended == 0, "no two check-and-sets expected the same version, so none competed"),
     ];
     let extent = when(contended > 0, format!("{contended} versions had more than one check-and-set"));
-    Checked::new(acknowledged, doubts, violations).noted([extent])
+    Checked::new(acknowledged, uncertainties, violations).noted([extent])
 }
 
 #[cfg(test)]

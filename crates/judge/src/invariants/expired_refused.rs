@@ -22,7 +22,7 @@ use vaultquake_model::{
     Workload,
 };
 
-const WORDS: Labels = Labels {
+const LABELS: Labels = Labels {
     code: Code::ExpiredCertificateAccepted,
     what: "a request over a connection of its own",
     whom: "a node with an expired certificate",
@@ -43,7 +43,7 @@ fn expired<'f>(facts: &'f Facts) -> impl Iterator<Item = (&'f FaultFact, f64)> {
 
 pub fn check(facts: &Facts) -> Checked {
     let mut found =
-        no_ack_window::check(facts, &silenced(facts), &Sent::over(facts, Connections::Fresh), &WORDS);
+        no_ack_window::check(facts, &silenced(facts), &Sent::over(facts, Connections::Fresh), &LABELS);
     found.violations.extend(refused_without_cause(facts));
     let mut thin = Vec::new();
     for (fault, from_ms) in expired(facts) {

@@ -26,7 +26,7 @@ pub fn has_data(facts: &Facts) -> bool {
 
 /// Each with its place in the history.
 fn probes<'f>(facts: &Facts<'f>) -> impl Iterator<Item = (u32, Cow<'f, Operation>, Probe)> {
-    facts.history().places(|kind| kind == Workload::IsolationProbe).filter_map(|at| {
+    facts.history().indices(|kind| kind == Workload::IsolationProbe).filter_map(|at| {
         let op = facts.operation(at);
         let probe = op.subject.as_deref()?.parse().ok()?;
         Some((at, op, probe))
@@ -74,7 +74,7 @@ pub fn check(facts: &Facts) -> Checked {
     let never_own = granted.is_empty();
     let note = sentences([
         when(!silent.is_empty(), format!("no probe got a clear response from {}", silent.join(", "))),
-        shares.iter().map(Share::words).collect::<Vec<_>>().join(", "),
+        shares.iter().map(Share::description).collect::<Vec<_>>().join(", "),
         when(never_own, "no tenant could ever access its own secrets"),
     ]);
     Checked {
@@ -152,7 +152,7 @@ impl Share<'_> {
         self.answered.len() as f64 >= ANSWERED_SHARE_MIN * self.of as f64
     }
 
-    fn words(&self) -> String {
+    fn description(&self) -> String {
         let when = self.when;
         let answered = self.answered.len();
         let of = self.of;

@@ -7,7 +7,7 @@ use super::no_ack_window::{self, Labels, Sent, Silenced};
 use crate::facts::{Facts, FaultFact};
 use vaultquake_model::ViolationCode as Code;
 
-const WORDS: Labels = Labels {
+const LABELS: Labels = Labels {
     code: Code::AcknowledgedWhileCutOff,
     what: "a write",
     whom: "a node that was cut off",
@@ -42,7 +42,7 @@ fn silenced<'f>(facts: &'f Facts) -> Vec<Silenced<'f>> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    no_ack_window::check(facts, &silenced(facts), &Sent::writes(facts), &WORDS)
+    no_ack_window::check(facts, &silenced(facts), &Sent::writes(facts), &LABELS)
 }
 
 #[cfg(test)]

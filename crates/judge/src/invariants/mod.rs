@@ -91,8 +91,12 @@ pub struct Checked {
 
 impl Checked {
     /// Any doubt makes it inconclusive. An empty text is no doubt.
-    fn new(checked: u64, doubts: impl IntoIterator<Item = String>, violations: Vec<Violation>) -> Self {
-        let note = sentences(doubts);
+    fn new(
+        checked: u64,
+        uncertainties: impl IntoIterator<Item = String>,
+        violations: Vec<Violation>,
+    ) -> Self {
+        let note = sentences(uncertainties);
         let coverage = if note.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
         Self { checked, coverage, note, violations }
     }
@@ -195,9 +199,10 @@ pub fn of_the_scenario(facts: &Facts) -> Vec<(String, Checked)> {
     } else {
         Some((ACTIONS_ROW.to_owned(), actions::check(facts)))
     };
-    let own = scenario.own_expectations.iter().enumerate();
-    let own = own.map(|(number, expected)| (expected.words(), assertions::check(facts, number, expected)));
-    actions.into_iter().chain(own).collect()
+    let expectations = scenario.own_expectations.iter().enumerate();
+    let expectations =
+        expectations.map(|(number, expected)| (expected.words(), assertions::check(facts, number, expected)));
+    actions.into_iter().chain(expectations).collect()
 }
 
 /// The row of an invariant that could not be judged.

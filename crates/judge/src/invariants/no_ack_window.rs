@@ -79,11 +79,11 @@ impl<'f> Sent<'f> {
     }
 }
 
-pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) -> Checked {
+pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, labels: &Labels) -> Checked {
     let mut acknowledged = First::default();
     let mut attempts = 0;
     let mut tried = BTreeSet::new();
-    for (place, Silenced { node, times, .. }) in silenced.iter().enumerate() {
+    for (index, Silenced { node, times, .. }) in silenced.iter().enumerate() {
         // A node may answer some requests in any state, such as `sys/health`, and the user's own may be among
         // them.
         let counts =
@@ -96,20 +96,20 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
                     attempts += 1;
                     tried.insert(*node);
                     if op.is_ok() && op.done_ms() <= until_ms {
-                        acknowledged.push((place, source, op.order()), (op.at, op.done_ms() - from_ms));
+                        acknowledged.push((index, source, op.order()), (op.at, op.done_ms() - from_ms));
                     }
                 }
                 judged_ms = judged_ms.max(until_ms);
             }
         }
     }
-    let violations = listed(acknowledged, |(place, ..), (at, after_ms)| {
-        let Silenced { node, because, .. } = &silenced[place];
-        let what = words.what;
+    let violations = listed(acknowledged, |(index, ..), (at, after_ms)| {
+        let Silenced { node, because, .. } = &silenced[index];
+        let what = labels.what;
         let summary = format!("{node} acknowledged {what} {after_ms:.0} ms after {because}");
-        violation(words.code, summary, vec![line_at(facts, at)])
+        violation(labels.code, summary, vec![line_at(facts, at)])
     });
-    let few = || format!("only {attempts} requests were sent to {}; {ATTEMPTS_MIN} are needed", words.whom);
+    let few = || format!("only {attempts} requests were sent to {}; {ATTEMPTS_MIN} are needed", labels.whom);
     // Requests to one node say nothing about another.
     let is_long =
         |it: &&Silenced| it.times.iter().any(|(from_ms, until_ms)| until_ms - from_ms >= SILENCED_MIN_MS);
@@ -117,8 +117,8 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, words: &Labels) 
     let untried = if attempts >= ATTEMPTS_MIN { &nodes - &tried } else { BTreeSet::new() };
     let untried =
         sentences(untried.iter().map(|node| {
-            format!("no request was sent to {node}, {}; add a load with `route: any`", words.whom)
+            format!("no request was sent to {node}, {}; add a load with `route: any`", labels.whom)
         }));
-    let too_few = if silenced.is_empty() { words.nobody.to_owned() } else { few() };
+    let too_few = if silenced.is_empty() { labels.nobody.to_owned() } else { few() };
     Checked::new(attempts, [untried, when(attempts < ATTEMPTS_MIN, too_few)], violations)
 }

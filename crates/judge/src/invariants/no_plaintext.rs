@@ -16,12 +16,12 @@ pub fn check(facts: &Facts) -> Checked {
     let Some(search) = facts.plaintext_search() else {
         return Checked::undecided("nothing was searched");
     };
-    let doubts = facts.doubts_of(search);
+    let uncertainties = facts.doubts_of(search);
     // A secret in Vaultquake's own files is not the server's failure. It ends the run with an error of the
     // harness.
     let of_servers = search.hits.iter().filter(|hit| hit.kind != PlaceKind::RunFolder);
-    let files: u64 = search.places.iter().map(|place| place.files).sum();
-    let bytes: u64 = search.places.iter().map(|place| place.bytes).sum();
+    let files: u64 = search.places.iter().map(|index| index.files).sum();
+    let bytes: u64 = search.places.iter().map(|index| index.bytes).sum();
     let extent = format!(
         "searched {files} files ({:.1} MB) for {} secrets in {} encodings",
         bytes as f64 / 1e6,
@@ -32,7 +32,7 @@ pub fn check(facts: &Facts) -> Checked {
     let more = search.hits_total.saturating_sub(listed);
     let more = if more > 0 { format!("{more} more were found") } else { String::new() };
     let violations = of_servers.map(|hit| violation(Code::PlaintextFound, describe(hit), vec![line(hit)]));
-    Checked::new(files, doubts, violations.collect()).noted([more, extent])
+    Checked::new(files, uncertainties, violations.collect()).noted([more, extent])
 }
 
 fn describe(hit: &PlaintextHit) -> String {
@@ -52,7 +52,7 @@ mod tests {
     use vaultquake_model::{Event, PlaintextSearch, SearchedPlace, Unread, Verdict};
 
     fn searched() -> PlaintextSearch {
-        let place = |kind: PlaceKind| SearchedPlace {
+        let searched = |kind: PlaceKind| SearchedPlace {
             kind,
             node: if kind != PlaceKind::RunFolder { Some(node("n1")) } else { None },
             files: 2,
@@ -60,7 +60,7 @@ mod tests {
             control_found: true,
         };
         PlaintextSearch {
-            places: PlaceKind::OF_SERVERS.into_iter().chain([PlaceKind::RunFolder]).map(place).collect(),
+            places: PlaceKind::OF_SERVERS.into_iter().chain([PlaceKind::RunFolder]).map(searched).collect(),
             secrets: 10,
             forms: vec!["raw".into(), "hex".into()],
             ..PlaintextSearch::default()

@@ -47,15 +47,15 @@ pub fn check(facts: &Facts) -> Checked {
     let mut violations: Vec<Violation> = disagreeing.into_iter().map(lasting_difference).collect();
     violations.extend(late.iter().filter_map(|late| late_difference(facts, t_ms, late)));
     violations.extend(short_lists.iter().filter_map(|list| short_list(facts, list)));
-    let mut doubts: Vec<String> = absent
+    let mut uncertainties: Vec<String> = absent
         .iter()
         .map(|absent| format!("{} could not be asked: {}", absent.node, absent.reason))
         .collect();
     if *compared < COMPARED_MIN {
-        doubts.push(format!("only {compared} answers could be compared; {COMPARED_MIN} are needed"));
+        uncertainties.push(format!("only {compared} answers could be compared; {COMPARED_MIN} are needed"));
     }
     if !silent.is_empty() {
-        doubts.push(format!("{} were not answered by every node", silent.len()));
+        uncertainties.push(format!("{} were not answered by every node", silent.len()));
     }
     let followed = facts.followed(t_ms);
     let forwarded = match followed.first() {
@@ -66,7 +66,7 @@ pub fn check(facts: &Facts) -> Checked {
     };
     violations.extend(followed.iter().filter_map(lagging));
     if !forwarded.is_empty() && (followed.is_empty() || followed.iter().any(|one| one.applied.is_none())) {
-        doubts.push("not every follower reported its applied Raft index".to_owned());
+        uncertainties.push("not every follower reported its applied Raft index".to_owned());
     }
     let sampled = if *compared >= COMPARED_PATHS_MAX {
         Some(format!("a sample: at most {COMPARED_PATHS_MAX} paths are compared"))
@@ -74,7 +74,7 @@ pub fn check(facts: &Facts) -> Checked {
         None
     };
     let notes = sampled.into_iter().chain([settled(*settled_late, late), forwarded]);
-    Checked::new((*compared).into(), doubts, violations).noted(notes)
+    Checked::new((*compared).into(), uncertainties, violations).noted(notes)
 }
 
 const FORWARDED: &str = "followers forwarded every request to the leader, so their data could not be \

@@ -11,7 +11,12 @@ pub(crate) fn check_together<'a>(
     facts: &Facts<'a>,
     is_wanted: impl Fn(InvariantId) -> bool,
 ) -> Vec<(InvariantId, Checked)> {
-    type Found<'a> = (linearizable::Found, cas_exclusive::Found, Compared<'a>, responses_genuine::Found);
+    type Found<'a> = (
+        linearizable::KeyFindings,
+        cas_exclusive::CasFindings,
+        Compared<'a>,
+        responses_genuine::ResponseFindings,
+    );
     let wants_orders = is_wanted(Linearizable);
     let wants_winners = is_wanted(CasExclusive);
     let wants_writes = is_wanted(NoLostWrites);

@@ -26,11 +26,11 @@ pub fn has_data(facts: &Facts) -> bool {
 pub fn check(facts: &Facts) -> Checked {
     let mut checked = 0;
     let mut violations = Vec::new();
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let mut notes = Vec::new();
     let running = facts.running_at_end();
     if comparisons(facts).all(|comparison| comparison.restored) {
-        doubts.push(
+        uncertainties.push(
             "the stores were not compared: that happens at the end, on nodes that Vaultquake started"
                 .to_owned(),
         );
@@ -39,7 +39,7 @@ pub fn check(facts: &Facts) -> Checked {
         let cluster = if comparison.restored { "in the restored cluster, " } else { "" };
         checked += comparison.compared;
         if comparison.compared == 0 {
-            doubts.push(format!("{cluster}no entry could be compared"));
+            uncertainties.push(format!("{cluster}no entry could be compared"));
         }
         for replica @ Replica { node, state } in &comparison.replicas {
             let gap = match state {
@@ -57,7 +57,7 @@ pub fn check(facts: &Facts) -> Checked {
                     format!("it is {log_entries} log entries behind, and what they changed is not known")
                 }
                 ReplicaState::Unread { error } => {
-                    doubts.push(format!("{cluster}the store of {node} could not be read: {error}"));
+                    uncertainties.push(format!("{cluster}the store of {node} could not be read: {error}"));
                     continue;
                 }
                 ReplicaState::Malformed { error } => {
@@ -65,12 +65,12 @@ pub fn check(facts: &Facts) -> Checked {
                     let code = if is_ours { Code::ReplicaKeepsDamage } else { Code::ReplicaMalformed };
                     let summary = format!("{cluster}vault.db of {node} is no valid database: {error}");
                     violations.push(violation(code, summary.clone(), vec![line(replica)]));
-                    doubts.push(summary);
+                    uncertainties.push(summary);
                     continue;
                 }
             };
             let is_needed = comparison.restored || running.contains(&node);
-            if is_needed { &mut doubts } else { &mut notes }
+            if is_needed { &mut uncertainties } else { &mut notes }
                 .push(format!("{cluster}{node} was not fully compared: {gap}"));
         }
         for difference in &comparison.differences {
@@ -88,9 +88,9 @@ pub fn check(facts: &Facts) -> Checked {
     if !records(facts).any(|(_, record)| is_kept(&record.event)) {
         let ours =
             violations.extract_if(.., |it| it.code.as_deref() == Some(Code::ReplicaKeepsDamage.name()));
-        doubts.extend(ours.map(|it| format!("the repair was not finished, and {}", it.summary)));
+        uncertainties.extend(ours.map(|it| format!("the repair was not finished, and {}", it.summary)));
     }
-    Checked::new(checked, doubts, violations).noted(notes)
+    Checked::new(checked, uncertainties, violations).noted(notes)
 }
 
 /// Names the odd nodes: those with a bit that a fault has flipped, or else those that differ from the

@@ -41,14 +41,14 @@ pub fn check(facts: &Facts) -> Checked {
         .filter(|what| !refused.contains(what))
         .collect();
     let unclear = is_clear.into_iter().find(|(_, is_clear)| !is_clear).map(|(tried, _)| tried);
-    let doubt = match untried.first() {
+    let uncertainty = match untried.first() {
         Some(what) => Some(format!("no node was seen to reject the replaced {what}")),
         None if checked == 0 => Some("nothing was replaced".to_owned()),
         None => {
             unclear.map(|(what, node)| format!("{node} gave no clear response about the replaced {what}"))
         }
     };
-    Checked::new(checked, doubt, violations)
+    Checked::new(checked, uncertainty, violations)
 }
 
 #[cfg(test)]

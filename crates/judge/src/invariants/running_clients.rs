@@ -94,7 +94,7 @@ fn repeats(seen: &Deliveries) -> Option<Violation> {
 
 fn exited(seen: &Deliveries) -> Option<Violation> {
     let (entry, how, errors) = seen.exit?;
-    let summary = format!("{} ended with {how}{}", seen.client, log_words(seen, errors));
+    let summary = format!("{} ended with {how}{}", seen.client, describe_log(seen, errors));
     Some(violation(Code::ClientExited, summary, vec![line(entry)]))
 }
 
@@ -112,7 +112,7 @@ fn gave_up(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
         "{} {state}, but has delivered no new value for {since_s:.0} s{}{}",
         seen.client,
         tokens(seen),
-        log_words(seen, end.errors)
+        describe_log(seen, end.errors)
     );
     Some(violation(
         Code::ClientNotRecovered,
@@ -134,7 +134,7 @@ fn pod_without_secret(seen: &Deliveries, within_ms: f64) -> Option<Violation> {
             return None;
         }
         let id = seen.client;
-        let log = log_words(seen, errors);
+        let log = describe_log(seen, errors);
         let summary = format!(
             "a pod of {id} that started during {fault} has no secret after {:.0} s{log}-{}",
             waited_ms / 1e3,
@@ -153,7 +153,7 @@ fn tokens(seen: &Deliveries) -> String {
     }
 }
 
-fn log_words(seen: &Deliveries, errors: &str) -> String {
+fn describe_log(seen: &Deliveries, errors: &str) -> String {
     let quote = if errors.is_empty() { String::new() } else { format!(" says \"{errors}\" and") };
     format!("; its log{quote} is private/clients/{}/log", seen.client)
 }
@@ -180,7 +180,7 @@ mod tests {
     #[test]
     fn a_restart_that_does_not_help_and_a_loop_of_certificates_fail() {
         let repetition = vaultquake_model::Repetition { certificates: 5, commands: 4, seconds: 8 };
-        for (seen, words) in [
+        for (seen, expected) in [
             (ClientSeen::Exited { how: "exit code 1".into(), errors: String::new() }, "was restarted, but"),
             (ClientSeen::Repeats { refused: "kv/a".into(), repetition }, "ran its command 4 times in 8 s"),
         ] {
@@ -188,7 +188,7 @@ mod tests {
             run.info.scenario.deployment.client_path.clients[0].setup.restart = true;
             run.journal.push(Entry { t_ms: 11e3, event: Event::Client { client: "app".into(), seen } });
             let (verdict, reason) = judged(run, 10);
-            assert!(verdict == Verdict::Fail && reason.contains(words), "{reason}");
+            assert!(verdict == Verdict::Fail && reason.contains(expected), "{reason}");
         }
     }
 

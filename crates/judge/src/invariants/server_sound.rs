@@ -52,7 +52,7 @@ pub fn check(facts: &Facts) -> Checked {
     let mut ends: Vec<End> = Vec::new();
     let mut silent: Vec<JournalEvent<RecoveryFailure>> = Vec::new();
     let mut notes = Vec::new();
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let mut read: Option<&LogsRead> = None;
     let mut violations = Vec::new();
     for entry in &facts.run.journal {
@@ -64,7 +64,7 @@ pub fn check(facts: &Facts) -> Checked {
                 if let Some(fault) = ended_under(facts, node, t_ms) {
                     notes.push(format!("{node} ended under {fault}"));
                 } else if *killed {
-                    doubts.push(format!("somebody else ended {node}: {how}"));
+                    uncertainties.push(format!("somebody else ended {node}: {how}"));
                 } else {
                     ends.push(End { t_ms, node, how, log_tail: said, evidence: vec![line(entry)] });
                 }
@@ -79,8 +79,8 @@ pub fn check(facts: &Facts) -> Checked {
             }
             Event::NotBack(not_back) => silent.push((entry, not_back)),
             Event::StaysDown(failure) => violations.push(describe_silence((entry, failure))),
-            Event::RestartedByProbe { node, why } => {
-                notes.push(format!("{node} was restarted, because {why}"))
+            Event::RestartedByProbe { node, why: reason } => {
+                notes.push(format!("{node} was restarted, because {reason}"))
             }
             _ => {}
         }
@@ -89,8 +89,10 @@ pub fn check(facts: &Facts) -> Checked {
     violations.extend(cannot_lead(facts));
     for finding in silent {
         let is_another_gone = violations.iter().any(|violation| !violation.details.is_only_late);
-        match doubt(facts, finding, is_another_gone) {
-            Some(doubt) => doubts.push(format!("{} did not come back, {doubt}", finding.1.node)),
+        match uncertainty_of(facts, finding, is_another_gone) {
+            Some(uncertainty) => {
+                uncertainties.push(format!("{} did not come back, {uncertainty}", finding.1.node))
+            }
             None => {
                 let mut found = describe_silence(finding);
                 found.details.is_only_late = may_be_starved(facts, finding);
@@ -105,7 +107,7 @@ pub fn check(facts: &Facts) -> Checked {
             && defect.after_ms.is_some_and(|shown_ms| shown_ms < 0.0)
         {
             if moments_ms.iter().any(|t_ms| *t_ms >= 0.0) {
-                doubts.push(format!(
+                uncertainties.push(format!(
                     "{} {}, before the run or while its clock was behind",
                     defect.node,
                     defect.kind.words()
@@ -127,10 +129,10 @@ pub fn check(facts: &Facts) -> Checked {
         }
     }
     match read {
-        None => doubts.push("the servers' logs were not searched".to_owned()),
-        Some(read) => doubts.extend(not_read(&read.unread)),
+        None => uncertainties.push("the servers' logs were not searched".to_owned()),
+        Some(read) => uncertainties.extend(not_read(&read.unread)),
     }
-    Checked::new(read.map_or(0, |read| read.nodes.len() as u64), doubts, violations).noted(notes)
+    Checked::new(read.map_or(0, |read| read.nodes.len() as u64), uncertainties, violations).noted(notes)
 }
 
 /// When the line before the defect can have been written, on the run's clock.
@@ -183,13 +185,13 @@ fn describe_end(facts: &Facts, end: End, defects: &mut Vec<JournalEvent<ServerDe
         defect.node == *node && defect.kind.ends_the_process() && is_before
     };
     let defect = defects.iter().rposition(ended_it).map(|at| defects.remove(at));
-    let why =
+    let reason =
         defect.and_then(|(_, defect)| defect.lines.first().map(String::as_str)).or(exit_reason(log_tail));
     evidence.extend(defect.map(|(entry, _)| line(entry)));
     let changed = changed_before(facts, node, t_ms).unwrap_or_default();
     violation(
         Code::ServerExited,
-        format!("{node} exited on its own{changed}: {}", why.unwrap_or(how)),
+        format!("{node} exited on its own{changed}: {}", reason.unwrap_or(how)),
         evidence,
     )
 }
@@ -216,7 +218,7 @@ fn changed_before(facts: &Facts, node: &NodeId, t_ms: f64) -> Option<String> {
 }
 
 /// Why a running node that does not serve proves nothing.
-fn doubt(
+fn uncertainty_of(
     facts: &Facts,
     (entry, not_back): JournalEvent<RecoveryFailure>,
     is_another_gone: bool,
@@ -275,11 +277,11 @@ fn cannot_lead(facts: &Facts) -> Option<Violation> {
 }
 
 fn describe_silence((entry, not_back): JournalEvent<RecoveryFailure>) -> Violation {
-    let RecoveryFailure { node, why, said, .. } = not_back;
+    let RecoveryFailure { node, why: reason, said, .. } = not_back;
     let logged = exit_reason(said).map(|line| format!("; it last said: {line}")).unwrap_or_default();
     violation(
         Code::ServerNotBack,
-        format!("{node} serves no requests although its fault is over: {why}{logged}"),
+        format!("{node} serves no requests although its fault is over: {reason}{logged}"),
         vec![line(entry)],
     )
 }
@@ -326,9 +328,14 @@ mod tests {
     }
 
     fn not_back(ended: Option<&str>) -> Event {
-        let why = "it stays sealed".to_owned();
+        let reason = "it stays sealed".to_owned();
         let ended = ended.map(str::to_owned);
-        Event::NotBack(RecoveryFailure { node: node("n2"), why, ended, said: vec!["core: it hangs".into()] })
+        Event::NotBack(RecoveryFailure {
+            node: node("n2"),
+            why: reason,
+            ended,
+            said: vec!["core: it hangs".into()],
+        })
     }
 
     /// n2 steps down at 20 s and gives its last response 60 ms later.

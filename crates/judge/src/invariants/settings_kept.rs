@@ -59,10 +59,10 @@ fn reads<'f>(facts: &Facts<'f>) -> Vec<&'f SettingsRead> {
 
 pub fn check(facts: &Facts) -> Checked {
     let reads = reads(facts);
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let mut found: BTreeMap<(&str, &NodeId), Vec<(Defect, &WrongSetting)>> = BTreeMap::new();
     for (number, read) in reads.iter().enumerate() {
-        doubts.extend(read.refused.iter().map(|refused| format!("the server refused {refused}")));
+        uncertainties.extend(read.refused.iter().map(|refused| format!("the server refused {refused}")));
         for wrong in &read.wrong {
             let key = (wrong.path.as_str(), &wrong.node);
             let from_ms = wrong.t_ms - wrong.asked_for_ms;
@@ -77,9 +77,17 @@ pub fn check(facts: &Facts) -> Checked {
                 facts.faults.iter().find(|fault| fault.is_felt_in(from_ms, wrong.t_ms))
             };
             if let Some(reason) = &wrong.unanswered {
-                doubts.push(format!("{} did not answer at {:.1} s: {reason}", wrong.node, wrong.t_ms / 1e3));
+                uncertainties.push(format!(
+                    "{} did not answer at {:.1} s: {reason}",
+                    wrong.node,
+                    wrong.t_ms / 1e3
+                ));
             } else if let Some(fault) = fault {
-                doubts.push(format!("{}; the fault {} was active", words(defect, wrong), fault.id));
+                uncertainties.push(format!(
+                    "{}; the fault {} was active",
+                    describe_change(defect, wrong),
+                    fault.id
+                ));
             } else {
                 found.entry(key).or_default().push((defect, wrong));
             }
@@ -87,10 +95,10 @@ pub fn check(facts: &Facts) -> Checked {
     }
     let settings = reads.iter().map(|read| read.settings).max().unwrap_or_default();
     if settings == 0 {
-        doubts.push("no setting was changed".to_owned());
+        uncertainties.push("no setting was changed".to_owned());
     }
     let checked = reads.iter().map(|read| u64::from(read.settings) * read.nodes.len() as u64).sum();
-    Checked::new(checked, doubts, violations(found.into_values())).noted(extent(&reads, settings))
+    Checked::new(checked, uncertainties, violations(found.into_values())).noted(extent(&reads, settings))
 }
 
 /// `reads` ends with the one in which the difference was seen.
@@ -127,7 +135,7 @@ fn violations<'f>(found: impl Iterator<Item = Vec<(Defect, &'f WrongSetting)>>) 
     let worst = found.filter_map(|responses| {
         let (defect, wrong) = *responses.iter().min_by_key(|(defect, _)| *defect)?;
         let evidence = responses.iter().map(|(_, wrong)| line(wrong)).collect();
-        let mut found = violation(defect.code(), words(defect, wrong), evidence);
+        let mut found = violation(defect.code(), describe_change(defect, wrong), evidence);
         found.details.subject = Some(wrong.path.clone());
         let fields: BTreeSet<String> = responses.iter().map(|(_, wrong)| wrong.field.clone()).collect();
         found.details.fields = fields.into_iter().collect();
@@ -138,7 +146,7 @@ fn violations<'f>(found: impl Iterator<Item = Vec<(Defect, &'f WrongSetting)>>) 
     worst.into_iter().map(|(_, violation)| violation).collect()
 }
 
-fn words(defect: Defect, wrong: &WrongSetting) -> String {
+fn describe_change(defect: Defect, wrong: &WrongSetting) -> String {
     let WrongSetting { path, node, field, written, answered, asked_for_ms, .. } = wrong;
     let what = match defect {
         Defect::Lost => format!("{path} was lost on {node}"),

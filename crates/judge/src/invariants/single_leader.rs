@@ -60,12 +60,12 @@ pub fn check(facts: &Facts) -> Checked {
         .filter(|track| track.segments.is_empty())
         .map(|track| track.node.as_str())
         .collect();
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     if acks == 0 {
-        doubts.push("no write was acknowledged".to_owned());
+        uncertainties.push("no write was acknowledged".to_owned());
     }
     if !unseen.is_empty() || facts.roles.is_empty() {
-        doubts.push(format!("the role of {} was never observed", unseen.join(", ")));
+        uncertainties.push(format!("the role of {} was never observed", unseen.join(", ")));
     }
     let from_ms = facts.loaded_from_ms();
     let until_ms = facts.watched_until_ms();
@@ -76,7 +76,7 @@ pub fn check(facts: &Facts) -> Checked {
         let (start_ms, end_ms) = track.unwatched(from_ms, until_ms, UNWATCHED_MAX_MS)?;
         Some(format!("{} was not seen from {:.1} s to {:.1} s", track.node, start_ms / 1e3, end_ms / 1e3))
     });
-    doubts.extend(blind);
+    uncertainties.extend(blind);
     let claims = if claims_only > 0 {
         Some(format!(
             "two nodes claimed to be active at once {claims_only} times, \
@@ -85,7 +85,7 @@ pub fn check(facts: &Facts) -> Checked {
     } else {
         None
     };
-    Checked::new(acks, doubts, violations).noted(claims)
+    Checked::new(acks, uncertainties, violations).noted(claims)
 }
 
 /// How long an election can explain two nodes that claim to lead.
@@ -197,8 +197,8 @@ fn doubly_acknowledged(facts: &Facts) -> Vec<Violation> {
             }
         }
     }
-    listed(found, |_, (summary, places)| {
-        violation(Code::TwoLeadersSameVersion, summary, places.map(|at| line_at(facts, at)).to_vec())
+    listed(found, |_, (summary, indices)| {
+        violation(Code::TwoLeadersSameVersion, summary, indices.map(|at| line_at(facts, at)).to_vec())
     })
 }
 

@@ -51,9 +51,10 @@ pub fn check(facts: &Facts) -> Checked {
         count(None)
     );
     let has_rotated = by_password.values().skip(1).any(is_new_and_works);
-    let doubt = "no rotation was seen to work after the last fault; a `recovery.hold` of 45s decides it";
+    let uncertainty =
+        "no rotation was seen to work after the last fault; a `recovery.hold` of 45s decides it";
     let checked = (count(Some(true)) + count(Some(false))) as u64;
-    Checked::new(checked, [when(!has_rotated, doubt)], violations).noted([note])
+    Checked::new(checked, [when(!has_rotated, uncertainty)], violations).noted([note])
 }
 
 fn rejected(number: u32, attempts: &[Attempt]) -> Option<Violation> {

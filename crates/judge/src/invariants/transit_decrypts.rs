@@ -59,7 +59,7 @@ impl Named {
 struct Wrong {
     code: Code,
     summary: String,
-    places: Vec<u32>,
+    indices: Vec<u32>,
     last_line: Option<String>,
 }
 
@@ -79,7 +79,7 @@ impl Rotations {
 
     /// Marks a version of the key that no acknowledged rotation can have created before the response. A
     /// leader can hold a version that it never shared with the other nodes.
-    fn doubt(&self, op: Named) -> &'static str {
+    fn uncertainty(&self, op: Named) -> &'static str {
         let newer = self.0.get(self.0.partition_point(|(version, _)| *version < op.version));
         let by_a_rotation =
             op.version.unwrap_or_default() <= 1 || newer.is_some_and(|(_, sent_us)| *sent_us <= op.done_us);
@@ -88,8 +88,8 @@ impl Rotations {
 
     /// A version that no rotation brought has a code of its own, because it explains every kind of violation.
     fn wrong(&self, op: Named, otherwise: Code, summary: String, other: Option<u32>) -> Wrong {
-        let code = if self.doubt(op).is_empty() { otherwise } else { Code::UnacknowledgedKeyVersion };
-        Wrong { code, summary, places: [op.at].into_iter().chain(other).collect(), last_line: None }
+        let code = if self.uncertainty(op).is_empty() { otherwise } else { Code::UnacknowledgedKeyVersion };
+        Wrong { code, summary, indices: [op.at].into_iter().chain(other).collect(), last_line: None }
     }
 }
 
@@ -104,7 +104,7 @@ enum Order {
 
 /// What became of some ciphertexts.
 #[derive(Default)]
-struct Found<'f> {
+struct DecryptionFindings<'f> {
     ciphertexts: usize,
     checked: u64,
     /// The nodes that did not respond for one of them.
@@ -117,17 +117,17 @@ pub fn check(facts: &Facts) -> Checked {
     let rotations = Rotations::from_facts(facts);
     let found = facts
         .history()
-        .by_ciphertexts(|found: &mut Found, group| found.add(facts, group, &nodes, &rotations));
-    let Found { ciphertexts, checked, unfinished, mut wrong } =
-        found.into_iter().fold(Found::default(), Found::merge);
+        .by_ciphertexts(|found: &mut DecryptionFindings, group| found.add(facts, group, &nodes, &rotations));
+    let DecryptionFindings { ciphertexts, checked, unfinished, mut wrong } =
+        found.into_iter().fold(DecryptionFindings::default(), DecryptionFindings::merge);
     if let Some(newest) = facts.history().key_versions().iter().max_by_key(|op| (op.number, op.at)) {
         let highest = newest.number.unwrap_or_default();
         let newest = Named::from_request(&newest);
         for (node, responses) in &nodes {
             if let Some(known) = responses.done.flatten().filter(|known| *known < highest) {
-                let doubt = rotations.doubt(newest);
+                let uncertainty = rotations.uncertainty(newest);
                 let summary = format!(
-                    "{node} knows only version {known} of the key, but version {highest}{doubt} was \
+                    "{node} knows only version {known} of the key, but version {highest}{uncertainty} was \
                      acknowledged"
                 );
                 wrong.push(Order::VersionLost, rotations.wrong(newest, Code::KeyVersionLost, summary, None));
@@ -135,8 +135,8 @@ pub fn check(facts: &Facts) -> Checked {
         }
     }
     versions_through_the_leader(facts, &rotations, &mut wrong);
-    let violations = listed(wrong, |_, Wrong { code, summary, places, last_line }| {
-        violation(code, summary, places.into_iter().map(|at| line_at(facts, at)).chain(last_line).collect())
+    let violations = listed(wrong, |_, Wrong { code, summary, indices, last_line }| {
+        violation(code, summary, indices.into_iter().map(|at| line_at(facts, at)).chain(last_line).collect())
     });
 
     let refused = facts.history().count(is_refused) > 0;
@@ -152,11 +152,11 @@ pub fn check(facts: &Facts) -> Checked {
         few => format!("only {few} ciphertexts were acknowledged; {CIPHERTEXTS_MIN} are needed"),
     };
     let unchecked = format!("not every ciphertext could be checked on {}", unfinished.join(", "));
-    let doubts = [when(ciphertexts < CIPHERTEXTS_MIN, few), when(!unfinished.is_empty(), unchecked)];
+    let uncertainties = [when(ciphertexts < CIPHERTEXTS_MIN, few), when(!unfinished.is_empty(), unchecked)];
     let extent =
         format!("{ciphertexts} ciphertexts on {} nodes, {} rotations", nodes.len(), rotations.0.len());
     let rejected = format!("{by_standbys} decryptions of the load were rejected by nodes that did not lead");
-    Checked::new(checked, doubts, violations).noted([extent, when(by_standbys > 0, rejected)])
+    Checked::new(checked, uncertainties, violations).noted([extent, when(by_standbys > 0, rejected)])
 }
 
 fn is_refused(op: &Shape) -> bool {
@@ -201,13 +201,13 @@ impl Made<'_> {
     fn wrong(&self, code: Code, other: Option<u32>, summary: impl FnOnce(String) -> String) -> Wrong {
         let op = Named { done_us: self.op.done_us, at: self.op.at, version: self.op.version() };
         let version = op.version.unwrap_or_default();
-        let doubt = self.rotations.doubt(op);
-        let what = format!("ciphertext {} (version {version} of the key{doubt})", self.number);
+        let uncertainty = self.rotations.uncertainty(op);
+        let what = format!("ciphertext {} (version {version} of the key{uncertainty})", self.number);
         self.rotations.wrong(op, code, summary(what), other)
     }
 }
 
-impl<'f> Found<'f> {
+impl<'f> DecryptionFindings<'f> {
     fn add(&mut self, facts: &Facts, group: &KeyHistory, nodes: &Responses<'f>, rotations: &Rotations) {
         let mut all = foldhash::HashMap::default();
         group.each(|op| {
@@ -294,9 +294,9 @@ fn versions_through_the_leader(facts: &Facts, rotations: &Rotations, wrong: &mut
         let Some(version) = op.number else { continue };
         match newest.and_then(|earlier| Some((earlier, earlier.version?))) {
             Some((earlier, newest)) if version < newest && is_by_leader(facts, &op) => {
-                let doubt = rotations.doubt(earlier);
+                let uncertainty = rotations.uncertainty(earlier);
                 let summary = format!(
-                    "the leader used version {version} of the key after version {newest}{doubt} was \
+                    "the leader used version {version} of the key after version {newest}{uncertainty} was \
                      acknowledged"
                 );
                 wrong.push(
@@ -348,11 +348,11 @@ mod tests {
         of_n2.unwrap()
     }
 
-    fn fails_with(run: &SavedRun, words: &str) {
+    fn fails_with(run: &SavedRun, expected: &str) {
         let (failed, found) = verdict(check, run);
         assert_eq!(failed, Verdict::Fail);
         assert_eq!(found.violations.len(), 1, "{:?}", found.violations);
-        assert!(found.violations[0].summary.contains(words), "{}", found.violations[0].summary);
+        assert!(found.violations[0].summary.contains(expected), "{}", found.violations[0].summary);
     }
 
     #[test]
@@ -441,8 +441,8 @@ mod tests {
             }
             fails_with(&run, "was acknowledged and is rejected by n1, n2, n3: cipher");
             let (_, found) = verdict(check, &run);
-            let doubt = "(version 2 of the key, which no acknowledged rotation had brought)";
-            assert_eq!(found.violations[0].summary.contains(doubt), is_named);
+            let uncertainty = "(version 2 of the key, which no acknowledged rotation had brought)";
+            assert_eq!(found.violations[0].summary.contains(uncertainty), is_named);
         }
     }
 

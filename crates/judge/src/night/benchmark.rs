@@ -7,7 +7,7 @@
 //!   rarely.
 
 use super::evidence::{ItemRuns, Measured, Night};
-use super::sightings::Sighting;
+use super::observations::NightObservation;
 use crate::compare::metrics::sample;
 use crate::compare::two_sample::{CHANCE_MAX, chance};
 use Measure::{Outage, ReadLatency, Rerouting};
@@ -145,9 +145,9 @@ fn compare_with(
 }
 
 /// A regression has the size of tonight's median.
-pub(super) fn sighting(item: &ItemRuns, row: &BenchmarkRow) -> Sighting {
-    let sighting = Sighting::without_size(row.summary.clone(), item.runs[0].listed.folder.clone());
-    Sighting { size: Some(sample(&row.tonight_ms).median), unit: Unit::Ms, ..sighting }
+pub(super) fn observation_of(item: &ItemRuns, row: &BenchmarkRow) -> NightObservation {
+    let sighting = NightObservation::without_size(row.summary.clone(), item.runs[0].listed.folder.clone());
+    NightObservation { size: Some(sample(&row.tonight_ms).median), unit: Unit::Ms, ..sighting }
 }
 
 fn describe(metric: Measure, tonight_ms: &[f64], baseline_ms: &[f64]) -> String {

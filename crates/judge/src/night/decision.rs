@@ -6,7 +6,7 @@ use super::benchmark;
 use super::evidence::{ItemRuns, Night, NightRun};
 use super::findings::{Classified, has_grown};
 use super::promises::JudgedPromise;
-use super::tallies::Tally;
+use super::tallies::NightTally;
 use vaultquake_model::{
     BenchmarkOutcome, BenchmarkRow, CheckOutcome, Excuse, FailOn, FindingKind, FindingStatus, LeftOutFor,
     NightFinding, PromiseStatus, SloReport, SuiteEnd, SuiteItem, UsedExcuse, Verdict, counted,
@@ -204,12 +204,12 @@ fn suspected_regression(night: &Night, row: &BenchmarkRow) -> Option<Observation
     }
     let item = night.item(&row.item)?;
     let key = item.key(FindingKind::Regression, row.metric.name());
-    let seen = benchmark::sighting(item, row);
+    let seen = benchmark::observation_of(item, row);
     let earlier = night.evidence.history.findings.iter().find(|earlier| earlier.key == key);
     let is_known = earlier.is_some_and(|earlier| !has_grown(earlier, &seen));
     let mut observation = Observation::new(key.name(), CheckOutcome::Undecided);
     if let Some((excuse, evidence)) =
-        allowance(night, &key, &Tally { sightings: vec![seen], refuted: 0, earlier })
+        allowance(night, &key, &NightTally { observations: vec![seen], refuted: 0, earlier })
     {
         observation.claim(excuse, evidence);
     }

@@ -10,9 +10,9 @@
 use super::allowance::{Claim, allowance};
 use super::benchmark;
 use super::evidence::{ItemRuns, Night};
+use super::observations::NightObservation;
 use super::promises::JudgedPromise;
-use super::sightings::Sighting;
-use super::tallies::{RUNS_TO_CONFIRM, Tally, tallies};
+use super::tallies::{NightTally, RUNS_TO_CONFIRM, tallies};
 use vaultquake_model::FindingKind::{Error, Failure, Inconclusive, Regression, Violation};
 use vaultquake_model::FindingStatus::{Flaky, Gone, Known, New};
 use vaultquake_model::{Excuse, FailOn, FindingKey, FindingStatus, NightFinding, SuiteItem};
@@ -34,10 +34,10 @@ pub(super) struct Classified {
 }
 
 pub(super) fn findings(night: &Night, promises: &[JudgedPromise], change: ClusterChange) -> Vec<Classified> {
-    let classify = |(key, tally): (FindingKey, Tally)| {
+    let classify = |(key, tally): (FindingKey, NightTally)| {
         let allowance = allowance(night, &key, &tally);
         let accepted = allowance.as_ref().map(|(_, reason)| reason.clone());
-        let finding = match tally.sightings.first() {
+        let finding = match tally.observations.first() {
             Some(first) => shown(night, key, &tally, first, accepted),
             None => not_shown(night, key, &tally, change, accepted)?,
         };
@@ -51,12 +51,12 @@ pub(super) fn sort(findings: &mut [NightFinding]) {
     findings.sort_by_key(|finding| (!finding.decides, finding.status, finding.key.kind));
 }
 
-fn claim_of_status(finding: &NightFinding, tally: &Tally) -> Option<Claim> {
+fn claim_of_status(finding: &NightFinding, tally: &NightTally) -> Option<Claim> {
     let runs = finding.shown + finding.refuted;
     let since = finding.since.strftime("%Y-%m-%d");
     match finding.status {
         Flaky => Some((Excuse::Flaky, format!("it occurred in {} of {runs} runs", finding.shown))),
-        Known if tally.sightings.iter().any(|seen| has_grown(finding, seen)) => {
+        Known if tally.observations.iter().any(|seen| has_grown(finding, seen)) => {
             Some((Excuse::Flaky, format!("it is known since {since}, and was larger in 1 of {runs} runs")))
         }
         Known => Some((Excuse::ReportedBefore, format!("it is known since {since}"))),
@@ -71,7 +71,7 @@ fn status(night: &Night, since_night: u64, accepted: Option<&String>) -> Finding
 fn not_shown(
     night: &Night,
     key: FindingKey,
-    tally: &Tally,
+    tally: &NightTally,
     change: ClusterChange,
     accepted: Option<String>,
 ) -> Option<NightFinding> {
@@ -109,11 +109,11 @@ fn not_shown(
 fn shown(
     night: &Night,
     key: FindingKey,
-    tally: &Tally,
-    first: &Sighting,
+    tally: &NightTally,
+    first: &NightObservation,
     accepted: Option<String>,
 ) -> NightFinding {
-    let shown = tally.sightings.len();
+    let shown = tally.observations.len();
     let is_flaky = is_flaky(night, &key, tally);
     let mut finding = NightFinding {
         key,
@@ -125,9 +125,9 @@ fn shown(
         folder: first.folder.clone(),
         since: night.suite.started_at,
         since_night: night.suite.night,
-        size: tally.sightings.iter().filter_map(|seen| seen.size).reduce(f64::max),
+        size: tally.observations.iter().filter_map(|seen| seen.size).reduce(f64::max),
         unit: first.unit.name().into(),
-        parts: tally.sightings.iter().flat_map(|seen| seen.parts.iter().cloned()).collect(),
+        parts: tally.observations.iter().flat_map(|seen| seen.parts.iter().cloned()).collect(),
         has_details: true,
         has_grown_once: false,
         has_cluster_changed: false,
@@ -135,7 +135,7 @@ fn shown(
         accepted,
     };
     let Some(earlier) = tally.earlier else { return finding };
-    let larger: Vec<_> = tally.sightings.iter().filter(|seen| has_grown(earlier, seen)).collect();
+    let larger: Vec<_> = tally.observations.iter().filter(|seen| has_grown(earlier, seen)).collect();
     let is_larger = !larger.is_empty()
         && (tally.refuted == 0 || larger.len() >= RUNS_TO_CONFIRM || earlier.has_grown_once);
     let has_acceptance_ended = earlier.accepted.is_some() && finding.accepted.is_none();
@@ -166,17 +166,17 @@ fn shown(
     finding
 }
 
-pub(super) fn has_grown(earlier: &NightFinding, seen: &Sighting) -> bool {
+pub(super) fn has_grown(earlier: &NightFinding, seen: &NightObservation) -> bool {
     let is_larger =
         earlier.size.is_some_and(|before| seen.size.is_none_or(|size| size > GROWTH_THAT_IS_NEWS * before));
     is_larger || earlier.has_details && !seen.parts.is_subset(&earlier.parts)
 }
 
-fn is_flaky(night: &Night, key: &FindingKey, tally: &Tally) -> bool {
+fn is_flaky(night: &Night, key: &FindingKey, tally: &NightTally) -> bool {
     let has_returned = night.evidence.history.flaky.iter().any(|earlier| earlier.key == *key);
     let can_be_flaky = match key.kind {
         Violation | Regression => false,
-        Failure => tally.sightings.len() < RUNS_TO_CONFIRM && tally.earlier.is_none() && !has_returned,
+        Failure => tally.observations.len() < RUNS_TO_CONFIRM && tally.earlier.is_none() && !has_returned,
         Error => {
             night.item(&key.item).is_some_and(|item| item.runs.iter().all(|run| !run.has_harness_failed))
         }

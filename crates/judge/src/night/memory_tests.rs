@@ -310,7 +310,7 @@ fn is_part_of(part: &serde_json::Value, whole: &serde_json::Value) -> bool {
     use serde_json::Value::{Array, Object};
     match part {
         Object(fields) => fields.iter().all(|(name, field)| is_part_of(field, &whole[name])),
-        Array(items) => items.iter().enumerate().all(|(place, item)| is_part_of(item, &whole[place])),
+        Array(items) => items.iter().enumerate().all(|(index, item)| is_part_of(item, &whole[index])),
         _ => part == whole,
     }
 }

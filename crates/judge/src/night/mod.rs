@@ -7,12 +7,12 @@ mod evidence;
 mod findings;
 #[cfg(test)]
 mod memory_tests;
+mod observations;
 mod promises;
 #[cfg(test)]
 mod property_tests;
 #[cfg(test)]
 mod regression_tests;
-mod sightings;
 mod tallies;
 #[cfg(test)]
 mod tests;
@@ -122,11 +122,11 @@ impl NightEvidence {
             return history;
         }
         for item in Night::new(self, suite).items {
-            let own = history.items.entry(item.name.clone()).or_default();
-            own.last_run = suite.started_at;
-            own.was_decided |= item.decided().next().is_some();
-            self.reset_accepted_baseline(own, &item, report);
-            benchmark::update_baseline(&mut own.outages_ms, &item);
+            let item_history = history.items.entry(item.name.clone()).or_default();
+            item_history.last_run = suite.started_at;
+            item_history.was_decided |= item.decided().next().is_some();
+            self.reset_accepted_baseline(item_history, &item, report);
+            benchmark::update_baseline(&mut item_history.outages_ms, &item);
         }
         let is_regression = |finding: &NightFinding| {
             finding.key.kind == FindingKind::Regression && is_open(finding) && finding.accepted.is_none()
@@ -146,18 +146,18 @@ impl NightEvidence {
     }
 
     /// An entry that accepts a regression begins a new baseline once, so that the next regression is news.
-    fn reset_accepted_baseline(&self, own: &mut ItemHistory, item: &ItemRuns, report: &SloReport) {
+    fn reset_accepted_baseline(&self, item_history: &mut ItemHistory, item: &ItemRuns, report: &SloReport) {
         let key = item.key(FindingKind::Regression, BenchmarkMetric::Outage.name());
         let mut entries = self.accepted.iter().filter(|entry| allowance::names(entry, &key));
-        if !entries.any(|entry| own.reset_for.as_ref() == Some(&entry.reason)) {
-            own.reset_for = None;
+        if !entries.any(|entry| item_history.reset_for.as_ref() == Some(&entry.reason)) {
+            item_history.reset_for = None;
         }
         let shown = report.findings.iter().find(|finding| finding.key == key && finding.shown > 0);
         if let Some(reason) = shown.and_then(|finding| finding.accepted.as_ref())
-            && own.reset_for.as_ref() != Some(reason)
+            && item_history.reset_for.as_ref() != Some(reason)
         {
-            own.outages_ms.clear();
-            own.reset_for = Some(reason.clone());
+            item_history.outages_ms.clear();
+            item_history.reset_for = Some(reason.clone());
         }
     }
 
@@ -223,9 +223,9 @@ fn with_history(night: &Night, mut row: PromiseRow, findings: &[NightFinding]) -
         PromiseStatus::Untested => was_missed,
     };
     if stays_missed {
-        let place = open.first().map(|finding| &*finding.key.scenario).filter(|name| !name.is_empty());
+        let scenario = open.first().map(|finding| &*finding.key.scenario).filter(|name| !name.is_empty());
         let tonight = if row.note.is_empty() { "not tested" } else { &row.note };
-        row.note = format!("missed in {}; tonight {tonight}", place.unwrap_or("an earlier night"));
+        row.note = format!("missed in {}; tonight {tonight}", scenario.unwrap_or("an earlier night"));
         row.status = PromiseStatus::Missed;
     }
     if row.status == PromiseStatus::Missed && open.iter().all(|finding| finding.accepted.is_some()) {
@@ -252,8 +252,8 @@ pub fn merge_shards(mut all: SloReport, other: SloReport) -> SloReport {
         };
         let rank =
             |row: &PromiseRow| (row.status, row.accepted.is_some(), row.measured.map(|value| sign * value));
-        match all.promises.iter_mut().find(|own| own.is_same_promise(&row)) {
-            Some(own) if rank(&row) < rank(own) => *own = row,
+        match all.promises.iter_mut().find(|known_row| known_row.is_same_promise(&row)) {
+            Some(known_row) if rank(&row) < rank(known_row) => *known_row = row,
             Some(_) => {}
             None => all.promises.push(row),
         }

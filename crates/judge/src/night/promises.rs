@@ -4,7 +4,7 @@
 //! break promises on purpose. A promise of availability is about a month, so it is judged as an error budget.
 
 use super::evidence::{ItemRuns, Measured, Night};
-use super::sightings::Sighting;
+use super::observations::NightObservation;
 use crate::compare::metrics::direction;
 use std::collections::BTreeMap;
 use vaultquake_model::PromiseStatus::{self, Holds, Missed, Undecided, Untested};
@@ -30,7 +30,7 @@ pub(super) struct JudgedPromise {
 /// How a promise fared in the runs of one scenario.
 #[derive(Default)]
 pub(super) struct ScenarioRecord {
-    pub misses: Vec<Sighting>,
+    pub misses: Vec<NightObservation>,
     pub kept: usize,
 }
 
@@ -93,7 +93,11 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
         spend(night, budget, &mut row);
         if row.status == Missed {
             let size = row.measured.map(|percent| 100.0 - percent);
-            let miss = Sighting { size, unit: Unit::Percent, ..Sighting::without_size(summary(&row), None) };
+            let miss = NightObservation {
+                size,
+                unit: Unit::Percent,
+                ..NightObservation::without_size(summary(&row), None)
+            };
             by_scenario.entry(String::new()).or_default().misses.push(miss);
         }
         return JudgedPromise { row, needs_finding: true, is_expected: false, by_scenario };
@@ -112,7 +116,7 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
         let record = by_scenario.entry(scenario.into()).or_default();
         match reading.verdict() {
             Verdict::Fail => {
-                let miss = Sighting::without_size(summary(&row), None);
+                let miss = NightObservation::without_size(summary(&row), None);
                 record.misses.push(miss.with_size_of(reading.row, &reading.run.result));
             }
             Verdict::Pass => record.kept += 1,
@@ -250,7 +254,7 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
         item.item.scenario, budget.target_percent
     );
     let is_spent = cost_s * failures > budget.month_s();
-    let doubt = if is_spent {
+    let uncertainty = if is_spent {
         let is_certain = benchmark().any(|item| {
             let calm_s = mean_cost_s(item.decided().filter(|run| !run.is_overloaded));
             calm_s.is_some_and(|calm_s| calm_s * failures > budget.month_s())
@@ -265,9 +269,9 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
             .find_map(unknown_cost)
             .or_else(|| night.items.iter().find_map(|item| unbounded_cost(night, item)))
     };
-    promise.status = match doubt {
-        Some(doubt) => {
-            promise.note += &format!("; but {doubt}");
+    promise.status = match uncertainty {
+        Some(uncertainty) => {
+            promise.note += &format!("; but {uncertainty}");
             Undecided
         }
         None if is_spent => Missed,
@@ -276,13 +280,13 @@ fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
 }
 
 fn unknown_cost(item: &ItemRuns) -> Option<String> {
-    let doubts =
+    let uncertainties =
         item.decided().map(|run| run.result.objectives.iter().find(|row| row.id == ERROR_BUDGET_ROW));
-    let doubts: Vec<_> = doubts.collect::<Option<_>>()?;
+    let uncertainties: Vec<_> = uncertainties.collect::<Option<_>>()?;
     Some(format!(
         "in {}, {}",
         item.item.scenario,
-        doubts.first().map_or("no run gave a result", |row| &row.note)
+        uncertainties.first().map_or("no run gave a result", |row| &row.note)
     ))
 }
 

@@ -203,8 +203,8 @@ fn for_each_case(check: impl Fn(u64, &mut ChaCha12Rng, &mut Team, Vec<Sketch>)) 
 #[test]
 fn a_safety_violation_is_red_in_the_second_night_as_in_the_first() {
     for_each_case(|seed, random, team, mut night| {
-        let place = random.random_range(0..night.len());
-        night[place].bug = Some(random.random_range(0..BUGS.len()));
+        let index = random.random_range(0..night.len());
+        night[index].bug = Some(random.random_range(0..BUGS.len()));
         assert_eq!(team.verdict(&night), Fail, "seed {seed}, first night");
         team.live_through(&night);
         assert_eq!(team.verdict(&night), Fail, "seed {seed}, second night");
@@ -215,10 +215,10 @@ fn a_safety_violation_is_red_in_the_second_night_as_in_the_first() {
 fn a_longer_outage_never_improves_a_night() {
     for_each_case(|seed, random, team, night| {
         let before = team.verdict(&night);
-        for place in 0..night.len() {
+        for index in 0..night.len() {
             let mut longer = night.clone();
-            longer[place].outage_s *= random.random_range(1.0..10.0);
-            assert!(team.verdict(&longer) >= before, "seed {seed}, run {place} of {longer:#?}");
+            longer[index].outage_s *= random.random_range(1.0..10.0);
+            assert!(team.verdict(&longer) >= before, "seed {seed}, run {index} of {longer:#?}");
         }
     });
 }
@@ -240,13 +240,13 @@ fn removing_the_best_run_of_a_scenario_never_makes_a_night_pass() {
         if team.verdict(&night) == Pass {
             return;
         }
-        for (place, run) in night.iter().enumerate() {
+        for (index, run) in night.iter().enumerate() {
             let is_shortest =
                 night.iter().all(|other| other.scenario != run.scenario || other.outage_s >= run.outage_s);
             if run.has_seen_nothing() && is_shortest {
                 let mut fewer = night.clone();
-                fewer.remove(place);
-                assert_ne!(team.verdict(&fewer), Pass, "seed {seed}, run {place} of {night:#?}");
+                fewer.remove(index);
+                assert_ne!(team.verdict(&fewer), Pass, "seed {seed}, run {index} of {night:#?}");
             }
         }
     });

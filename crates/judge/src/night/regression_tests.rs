@@ -50,8 +50,8 @@ fn first_red_night(
         if row.outcome == BenchmarkOutcome::Worse {
             return Some(number);
         }
-        let own = nights.evidence.history.items.entry(name.clone()).or_default();
-        update_baseline(&mut own.outages_ms, &tonight);
+        let item_history = nights.evidence.history.items.entry(name.clone()).or_default();
+        update_baseline(&mut item_history.outages_ms, &tonight);
     }
     None
 }

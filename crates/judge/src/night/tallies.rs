@@ -2,8 +2,8 @@
 
 use super::benchmark;
 use super::evidence::{ItemRuns, Night};
+use super::observations::NightObservation;
 use super::promises::JudgedPromise;
-use super::sightings::Sighting;
 use std::collections::BTreeMap;
 use vaultquake_model::FindingKind::{Failure, Inconclusive, Regression, Violation};
 use vaultquake_model::{
@@ -13,19 +13,19 @@ use vaultquake_model::{
 pub(super) const RUNS_TO_CONFIRM: usize = 2;
 
 #[derive(Default)]
-pub(super) struct Tally<'n> {
-    pub sightings: Vec<Sighting>,
+pub(super) struct NightTally<'n> {
+    pub observations: Vec<NightObservation>,
     pub refuted: usize,
     pub earlier: Option<&'n NightFinding>,
 }
 
-type Tallies<'n> = BTreeMap<FindingKey, Tally<'n>>;
+type Tallies<'n> = BTreeMap<FindingKey, NightTally<'n>>;
 
 pub(super) fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> Tallies<'n> {
     let mut all = Tallies::new();
     for item in &night.items {
         for (key, sighting) in item.runs.iter().flat_map(|run| item.sightings(run)) {
-            all.entry(key).or_default().sightings.push(sighting);
+            all.entry(key).or_default().observations.push(sighting);
         }
     }
     add_vanished_scenarios(night, &mut all);
@@ -67,8 +67,8 @@ fn add_vanished_scenarios(night: &Night, all: &mut Tallies) {
         let name = left.item.to_string();
         if matches!(left.reason, LeftOutFor::Skipped | LeftOutFor::Unsupported) && night.was_decided(&name) {
             let item = ItemRuns { name, item: &left.item, is_benchmark: false, runs: Vec::new() };
-            let sighting = Sighting::without_size(format!("it no longer runs: {}", left.why), None);
-            all.entry(item.key(Inconclusive, FindingKey::WHOLE_RUN)).or_default().sightings.push(sighting);
+            let sighting = NightObservation::without_size(format!("it no longer runs: {}", left.why), None);
+            all.entry(item.key(Inconclusive, FindingKey::WHOLE_RUN)).or_default().observations.push(sighting);
         }
     }
 }
@@ -78,7 +78,7 @@ fn add_benchmarks(night: &Night, all: &mut Tallies) {
         let Some(row) = benchmark::compare(night, item) else { continue };
         let tally = all.entry(item.key(Regression, row.metric.name())).or_default();
         match row.outcome {
-            BenchmarkOutcome::Worse => tally.sightings.push(benchmark::sighting(item, &row)),
+            BenchmarkOutcome::Worse => tally.observations.push(benchmark::observation_of(item, &row)),
             BenchmarkOutcome::NotWorse => tally.refuted = row.tonight_ms.len(),
             BenchmarkOutcome::Undecided | BenchmarkOutcome::NoBaseline => {}
         }
@@ -101,8 +101,8 @@ fn add_promise(promise: &JudgedPromise, promises: &[JudgedPromise], all: &mut Ta
         let tally = all.entry(key).or_default();
         if holds {
             tally.refuted = RUNS_TO_CONFIRM;
-        } else if promise.needs_finding && record.misses.len() > tally.sightings.len() {
-            tally.sightings.clone_from(&record.misses);
+        } else if promise.needs_finding && record.misses.len() > tally.observations.len() {
+            tally.observations.clone_from(&record.misses);
             tally.refuted = record.kept;
         }
     }

@@ -29,21 +29,27 @@ fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) ->
     if bound.unit != Unit::Percent {
         return Measurement::unknown(format!("the promise `{bound}` is not a percentage")).into();
     }
-    let Some((rules, doubts)) = facts.rules_seen() else {
+    let Some((rules, uncertainties)) = facts.rules_seen() else {
         return Measurement::unknown("no alert data: Prometheus did not monitor this run").into();
     };
     if !rules.iter().any(|rule| rule.is_judged) {
         return Measurement::unknown("no rule of the blueprint was loaded").into();
     }
-    let incidents = judge_incidents(facts, &rules, &doubts);
+    let incidents = judge_incidents(facts, &rules, &uncertainties);
     let mut scope: Vec<_> = incidents.iter().map(|row| (row.verdict, sentence(row))).collect();
     let mut notes: Vec<_> = scope.iter().filter(|(verdict, _)| *verdict != Verdict::Pass).cloned().collect();
     let mut asides = Vec::new();
     for rule in rules.iter().filter(|rule| rule.is_judged) {
         let documented =
             rules.iter().find(|other| other.loaded.alert == rule.loaded.alert && !other.is_judged);
-        let judged =
-            judge_rule(facts, (rule, documented), &incidents, doubts.is_empty(), is_explained, &mut asides);
+        let judged = judge_rule(
+            facts,
+            (rule, documented),
+            &incidents,
+            uncertainties.is_empty(),
+            is_explained,
+            &mut asides,
+        );
         if judged.0 != Verdict::Pass || !rule.fired().is_empty() {
             notes.push(judged.clone());
         }
@@ -63,7 +69,7 @@ fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) ->
     let notes = (of_incidents.undecided_clause("incident").into_iter())
         .chain(notes.into_iter().map(|(_, text)| text))
         .chain((more > 0).then(|| format!("{more} more in the report")))
-        .chain(doubts.into_iter().filter(|_| verdict == Verdict::Inconclusive))
+        .chain(uncertainties.into_iter().filter(|_| verdict == Verdict::Inconclusive))
         .chain(asides);
     let note = notes.collect::<Vec<_>>().join("; ");
     let part = |(verdict, text): &(Verdict, String)| {
@@ -121,10 +127,10 @@ fn silent(row: &AlertRow) -> (Verdict, String) {
             (Verdict::Inconclusive, format!("{name} had no reason to fire: no fault took effect"))
         }
         (Some(within_ms), Some(_)) => {
-            let why = because(row);
+            let reason = because(row);
             (
                 Verdict::Fail,
-                format!("{name} never fired, but should have fired within {}{why}", seconds(within_ms)),
+                format!("{name} never fired, but should have fired within {}{reason}", seconds(within_ms)),
             )
         }
     }

@@ -11,13 +11,14 @@ const NOT_READ: &str = "the files were not searched, because the run ended early
 /// missing one is proof. If some could not be searched for, finding all others says little.
 pub fn coverage(facts: &Facts, bound: Bound) -> Judged {
     let Some(read) = facts.audit_read() else { return Measurement::unknown(NOT_READ).into() };
-    let mut doubts = audit_doubts(facts, read);
+    let mut uncertainties = audit_doubts(facts, read);
     let joinable = read.acknowledged.saturating_sub(read.unjoinable);
     if read.unjoinable > 0 && read.audited >= joinable {
         let of = read.acknowledged;
-        doubts.push(format!("{} of {of} acknowledged requests could not be searched for", read.unjoinable));
+        uncertainties
+            .push(format!("{} of {of} acknowledged requests could not be searched for", read.unjoinable));
     }
-    share(bound, read.audited, joinable, doubts)
+    share(bound, read.audited, joinable, uncertainties)
 }
 
 /// The share of audit entries of tenants' requests that have all promised fields.
@@ -26,7 +27,7 @@ pub fn fields(facts: &Facts, bound: Bound) -> Judged {
     share(bound, read.complete_entries, read.entries_of_tenants, audit_doubts(facts, read))
 }
 
-fn share(bound: Bound, whole: u64, of: u64, doubts: Vec<String>) -> Judged {
+fn share(bound: Bound, whole: u64, of: u64, uncertainties: Vec<String>) -> Judged {
     if bound.unit != Unit::Percent {
         return Measurement::unknown(format!("the promise `{bound}` is not a percentage")).into();
     }
@@ -34,38 +35,38 @@ fn share(bound: Bound, whole: u64, of: u64, doubts: Vec<String>) -> Judged {
         return Measurement::unknown("no entry could be searched for").into();
     }
     let figure = Measurement { samples: of, ..Measurement::exact(&bound, whole as f64 * 100.0 / of as f64) };
-    if doubts.is_empty() { figure.into() } else { figure.doubted(doubts.join("; ")).into() }
+    if uncertainties.is_empty() { figure.into() } else { figure.doubted(uncertainties.join("; ")).into() }
 }
 
 /// The secrets that were found in plaintext.
 pub fn secrecy(facts: &Facts, bound: Bound) -> Judged {
     let Some(search) = facts.plaintext_search() else { return Measurement::unknown(NOT_READ).into() };
-    let files: u64 = search.places.iter().map(|place| place.files).sum();
+    let files: u64 = search.places.iter().map(|index| index.files).sum();
     let figure = Measurement { samples: files, ..Measurement::exact(&bound, search.hits_total as f64) };
-    let doubts = facts.doubts_of(search);
+    let uncertainties = facts.doubts_of(search);
     // A secret that was found is proof, even if other files could not be searched.
-    if search.hits_total > 0 || doubts.is_empty() {
+    if search.hits_total > 0 || uncertainties.is_empty() {
         return figure.into();
     }
-    figure.doubted(doubts.join("; ")).into()
+    figure.doubted(uncertainties.join("; ")).into()
 }
 
 /// The secrets that were found in plaintext in snapshots.
 pub fn backups(facts: &Facts, bound: Bound) -> Judged {
     let Some(search) = facts.plaintext_search() else { return Measurement::unknown(NOT_READ).into() };
-    let Some(place) = search.places.iter().find(|place| place.kind == PlaceKind::Snapshot) else {
+    let Some(snapshots) = search.places.iter().find(|snapshots| snapshots.kind == PlaceKind::Snapshot) else {
         return Measurement::unknown("no snapshot was taken; `backup/*` and `upgrade/*` take one").into();
     };
     let hits =
         search.hits.iter().filter(|hit| hit.kind == PlaceKind::Snapshot).map(|hit| hit.times).sum::<u64>();
-    let figure = Measurement { samples: place.files, ..Measurement::exact(&bound, hits as f64) };
+    let figure = Measurement { samples: snapshots.files, ..Measurement::exact(&bound, hits as f64) };
     let unlisted = search.hits_total.saturating_sub(search.hits.iter().map(|hit| hit.times).sum());
     if hits == 0 && unlisted > 0 {
         return figure
             .doubted(format!("{unlisted} secrets in plaintext are not listed, and may be in a snapshot"))
             .into();
     }
-    if hits > 0 || place.control_found {
+    if hits > 0 || snapshots.control_found {
         figure.into()
     } else {
         figure.doubted("the search of the snapshot did not find known text that must be there".into()).into()
@@ -143,21 +144,21 @@ mod tests {
     fn a_backup_is_encrypted_where_its_snapshot_was_searched_and_holds_no_secret() {
         let of = |control_found, times| {
             let kind = PlaceKind::Snapshot;
-            let place = SearchedPlace { kind, node: None, files: 1, bytes: 9, control_found };
+            let index = SearchedPlace { kind, node: None, files: 1, bytes: 9, control_found };
             let file = "under-load.snap".into();
             let secret = "canary".into();
             let form = "raw".into();
             let hit = PlaintextHit { kind, node: None, file, offset: 0, times, secret, form };
             let hits = if times > 0 { vec![hit] } else { vec![] };
-            let search = PlaintextSearch { places: vec![place], hits, ..PlaintextSearch::default() };
+            let search = PlaintextSearch { places: vec![index], hits, ..PlaintextSearch::default() };
             judged(Event::PlaintextSearched(Box::new(search)), backups, "= 0")
         };
         assert_eq!(of(true, 0), (Verdict::Pass, Some(0.0)));
         assert_eq!(of(true, 2), (Verdict::Fail, Some(2.0)));
         assert_eq!(of(false, 0), (Verdict::Inconclusive, Some(0.0)));
-        let place =
+        let index =
             SearchedPlace { kind: PlaceKind::Snapshot, node: None, files: 1, bytes: 9, control_found: true };
-        let cut = PlaintextSearch { places: vec![place], hits_total: 7, ..PlaintextSearch::default() };
+        let cut = PlaintextSearch { places: vec![index], hits_total: 7, ..PlaintextSearch::default() };
         assert_eq!(judged(Event::PlaintextSearched(Box::new(cut)), backups, "= 0").0, Verdict::Inconclusive);
         let none = Event::PlaintextSearched(Box::default());
         assert_eq!(judged(none, backups, "= 0"), (Verdict::Inconclusive, None));

@@ -13,8 +13,8 @@ const NOTICE_MS: f64 = 4_000.0;
 
 /// `None` if no alerts were watched, or if nothing happened and nothing fired.
 pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
-    let (rules, doubts) = facts.rules_seen()?;
-    let incidents = judge_incidents(facts, &rules, &doubts);
+    let (rules, uncertainties) = facts.rules_seen()?;
+    let incidents = judge_incidents(facts, &rules, &uncertainties);
     let firings: Vec<_> =
         rules.iter().flat_map(|rule| rule.activations.iter().filter_map(|it| rule.firing(it))).collect();
     if incidents.is_empty() && firings.is_empty() {
@@ -53,7 +53,11 @@ pub(super) fn sentence(row: &IncidentRow) -> String {
     format!("{} for {at_least}{}: {}", row.incident.subject(), seconds(row.incident.length_ms()), row.note)
 }
 
-pub(super) fn judge_incidents(facts: &Facts, rules: &[RuleSeen], doubts: &[String]) -> Vec<IncidentRow> {
+pub(super) fn judge_incidents(
+    facts: &Facts,
+    rules: &[RuleSeen],
+    uncertainties: &[String],
+) -> Vec<IncidentRow> {
     let rules: Vec<_> = rules.iter().filter(|rule| rule.is_judged).collect();
     let judge = |incident: Incident| {
         let case = Case::new(facts, &rules, &incident);
@@ -62,11 +66,12 @@ pub(super) fn judge_incidents(facts: &Facts, rules: &[RuleSeen], doubts: &[Strin
             .faults
             .iter()
             .any(|fault| fault.is_felt_in(incident.start_ms - ELECTION_MS, incident.end_ms));
-        let doubt =
-            || doubts.first().cloned().or_else(|| if has_fault { None } else { facts.host_overload() });
-        if let Some(doubt) = (verdict == Verdict::Fail).then(doubt).flatten() {
+        let uncertainty = || {
+            uncertainties.first().cloned().or_else(|| if has_fault { None } else { facts.host_overload() })
+        };
+        if let Some(uncertainty) = (verdict == Verdict::Fail).then(uncertainty).flatten() {
             verdict = Verdict::Inconclusive;
-            note = format!("{note} (but {doubt})");
+            note = format!("{note} (but {uncertainty})");
         }
         let reported_by = case.reports().filter_map(|(rule, it)| rule.firing(it)).collect();
         IncidentRow { incident, reported_by, verdict, note }

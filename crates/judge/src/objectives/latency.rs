@@ -29,7 +29,7 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
     let Some(span) = facts.phase(phase) else {
         return Measurement::unknown(format!("there was no {} phase", phase.name())).into();
     };
-    let doubt = contamination(facts, span, bound.value * unit_ms);
+    let uncertainty = contamination(facts, span, bound.value * unit_ms);
     let is_ramp = |part: &&Part| {
         facts
             .loads
@@ -59,10 +59,10 @@ pub fn judge(facts: &Facts, bound: Bound, level: &ServiceLevel, percent: f64) ->
         // excuse.
         if let Some(late) = late {
             figure = figure.doubted(late);
-        } else if let Some(doubt) = &doubt
+        } else if let Some(uncertainty) = &uncertainty
             && figure.verdict == Verdict::Inconclusive
         {
-            figure = figure.doubted(doubt.clone());
+            figure = figure.doubted(uncertainty.clone());
         }
         let all = requests.counts_within(span.start_ms, span.end_ms).all;
         if figure.verdict == Verdict::Pass && phase == Phase::Steady && all > 2 * figure.samples {

@@ -58,14 +58,14 @@ fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Me
         "{served} of {} got the secret; the slowest started {:.1} s after the fault and {}",
         counted(waits.len() as u64, "new pod"),
         (started_ms - fault.requested_ms).max(0.0) / 1e3,
-        wait_words(slowest, waited_ms)
+        describe_wait(slowest, waited_ms)
     );
     if let Some(reason) = lost.first() {
         note += &format!("; {} could not be measured ({reason})", counted(lost.len() as u64, "more pod"));
     }
     let interval = [waited_ms * unit, waited_ms.max(gap_ms) * unit];
     let healed_ms = if fault.kind.is_one_shot() { None } else { fault.healed_ms() };
-    let doubt = match verdict_of(bound, interval) {
+    let uncertainty = match verdict_of(bound, interval) {
         Verdict::Fail => None,
         _ if healed_ms.is_some_and(|healed_ms| waits.iter().all(|wait| wait.1 > healed_ms)) => {
             Some("no pod started before the fault was healed".to_owned())
@@ -78,7 +78,7 @@ fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Me
             Some(format!("no pod got its secret for {:.1} s, so another might miss the limit", gap_ms / 1e3))
         }
     };
-    let (verdict, note) = match doubt {
+    let (verdict, note) = match uncertainty {
         Some(reason) => (Verdict::Inconclusive, format!("{reason}; {note}")),
         None => (verdict_of(bound, interval), note),
     };
@@ -91,7 +91,7 @@ fn during(fault: &FaultFact, pods: &[&PodStart], bound: &Bound, unit: f64) -> Me
     }
 }
 
-fn wait_words(pod: &PodStart, waited_ms: f64) -> String {
+fn describe_wait(pod: &PodStart, waited_ms: f64) -> String {
     let seconds = waited_ms / 1e3;
     match pod.end {
         PodEnd::HasSecret { restarts: 0, .. } => format!("waited {seconds:.1} s"),

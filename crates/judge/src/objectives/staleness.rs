@@ -18,7 +18,7 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
         return Measurement::unknown("the load changed no secret, so no read could be stale").into();
     }
     let oldest = sessions.oldest;
-    let words = sessions.in_words(!facts.forwarding().is_empty());
+    let description = sessions.in_words(!facts.forwarding().is_empty());
     let oldest_us = oldest.map_or(0, |stale| stale.by_us());
     let has_several_routes = facts.parts.iter().filter(|part| part.op.reads_a_secret()).count() > 1;
     let route = if has_several_routes {
@@ -27,7 +27,7 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
         None
     };
     let figure = Measurement::exact(&bound, oldest_us as f64 / 1e3 * unit);
-    Measurement { samples: sessions.reads, note: words + &route.unwrap_or_default(), ..figure }.into()
+    Measurement { samples: sessions.reads, note: description + &route.unwrap_or_default(), ..figure }.into()
 }
 
 #[cfg(test)]

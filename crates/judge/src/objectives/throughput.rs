@@ -13,7 +13,7 @@ struct Knee {
     broken: Option<f64>,
     samples: u64,
     /// Why failed stages between the two rates say nothing about the server.
-    doubt: Option<&'static str>,
+    uncertainty: Option<&'static str>,
 }
 
 fn knee_of(stages: &[&StageFact], per_node: bool) -> Knee {
@@ -24,11 +24,11 @@ fn knee_of(stages: &[&StageFact], per_node: bool) -> Knee {
     let held = stages.iter().rposition(|stage| stage.holds);
     let above = &stages[held.map_or(0, |held| held + 1)..];
     let broke = above.iter().position(|stage| stage.doubt.is_none());
-    let doubt = above[..broke.unwrap_or(above.len())].iter().find_map(|stage| stage.doubt);
+    let uncertainty = above[..broke.unwrap_or(above.len())].iter().find_map(|stage| stage.doubt);
     let samples = stages.iter().map(|stage| stage.samples).sum();
     let held = held.map(|held| rate(stages[held]));
     let broken = broke.map(|broke| rate(above[broke]));
-    Knee { held, broken, samples, doubt }
+    Knee { held, broken, samples, uncertainty }
 }
 
 fn ramps<'f>(facts: &'f Facts) -> Vec<(String, Vec<&'f StageFact>)> {
@@ -51,15 +51,16 @@ pub fn knee(facts: &Facts, bound: Bound) -> Judged {
     let parts = ramps(facts)
         .into_iter()
         .map(|(name, stages)| {
-            let Knee { held, broken, samples, doubt } = knee_of(&stages, false);
-            let (verdict, found) = match (held, broken, doubt) {
-                (Some(held), Some(broken), doubt) => {
-                    let between = doubt.map(|doubt| format!("; rates in between are unclear, since {doubt}"));
+            let Knee { held, broken, samples, uncertainty } = knee_of(&stages, false);
+            let (verdict, found) = match (held, broken, uncertainty) {
+                (Some(held), Some(broken), uncertainty) => {
+                    let between = uncertainty
+                        .map(|uncertainty| format!("; rates in between are unclear, since {uncertainty}"));
                     let between = between.unwrap_or_default();
                     (Verdict::Pass, format!("{held:.0} /s was sustained and {broken:.0} /s was not{between}"))
                 }
-                (_, None, Some(doubt)) => {
-                    (Verdict::Inconclusive, format!("{doubt}, and no stage clearly failed"))
+                (_, None, Some(uncertainty)) => {
+                    (Verdict::Inconclusive, format!("{uncertainty}, and no stage clearly failed"))
                 }
                 (Some(held), None, None) => (
                     Verdict::Inconclusive,
@@ -99,7 +100,7 @@ fn carried(facts: &Facts, bound: Bound, per_node: bool) -> Judged {
         .into_iter()
         .filter(|(_, stages)| is_asked(stages))
         .map(|(name, stages)| {
-            let Knee { held, broken, samples, doubt } = knee_of(&stages, per_node);
+            let Knee { held, broken, samples, uncertainty } = knee_of(&stages, per_node);
             let interval = held.zip(broken).map(|(held, broken)| [held, broken]);
             let (verdict, note) = if held.is_some_and(|held| bound.holds(held)) {
                 (Verdict::Pass, String::new())
@@ -107,8 +108,8 @@ fn carried(facts: &Facts, bound: Bound, per_node: bool) -> Judged {
                 let cpu = cpu_of(facts, &stages);
                 let of = if per_node { " per node" } else { "" };
                 (Verdict::Fail, format!("{broken:.0} /s{of} was not sustained; {cpu}"))
-            } else if let Some(doubt) = doubt {
-                (Verdict::Inconclusive, format!("{doubt} before the promised rate was reached"))
+            } else if let Some(uncertainty) = uncertainty {
+                (Verdict::Inconclusive, format!("{uncertainty} before the promised rate was reached"))
             } else {
                 (Verdict::Inconclusive, "the ramp did not reach the promised rate".into())
             };

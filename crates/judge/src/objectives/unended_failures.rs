@@ -20,7 +20,7 @@ const STANDBY_NOTICE_MS: f64 = 3_000.0;
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Unended {
     /// The run was too short to tell, for this reason.
-    Doubt(String),
+    Uncertainty(String),
     /// The promise is missed, for this reason.
     Miss(String),
 }
@@ -44,7 +44,7 @@ pub fn unless_unended(figure: Measurement, bound: &Bound, unended: Option<Unende
         Some(Unended::Miss(reason)) if !bound.holds(f64::INFINITY) => {
             Measurement { verdict: Verdict::Fail, interval: None, note: reason, ..figure }
         }
-        Some(Unended::Doubt(reason)) if needs_the_end(&figure, bound) => figure.doubted(reason),
+        Some(Unended::Uncertainty(reason)) if needs_the_end(&figure, bound) => figure.doubted(reason),
         _ => figure,
     }
 }
@@ -64,7 +64,7 @@ fn at_heal(facts: &Facts, fault: &FaultFact, part: &Part, period: &FailingPeriod
             None => Unended::Miss(format!(
                 "requests went on failing until the heal at {held}, although the cluster had a leader"
             )),
-            Some(other) => Unended::Doubt(format!(
+            Some(other) => Unended::Uncertainty(format!(
                 "requests went on failing until the heal at {held}, and {} may be the reason",
                 other.id
             )),
@@ -72,7 +72,7 @@ fn at_heal(facts: &Facts, fault: &FaultFact, part: &Part, period: &FailingPeriod
     }
     let could_have_noticed = part.route.is_service() || last_ms >= led_ms + STANDBY_NOTICE_MS;
     if could_have_noticed && period.end_ms >= heal_ms - UNDER_WAY_MS {
-        Some(Unended::Doubt(format!("requests still failed at the heal at {held}; raise `heal_after`")))
+        Some(Unended::Uncertainty(format!("requests still failed at the heal at {held}; raise `heal_after`")))
     } else {
         None
     }
@@ -91,7 +91,7 @@ fn led_from_ms(facts: &Facts, fault: &FaultFact) -> Option<f64> {
 fn at_end_of_load(facts: &Facts, part: &Part, period: &FailingPeriod) -> Option<Unended> {
     let last_due_ms = facts.of_part(part).last_ms(|_| true, |total| total.last_due_us)?;
     if period.length_ms() >= LASTING_MS && period.end_ms > last_due_ms - UNDER_WAY_MS {
-        Some(Unended::Doubt(STILL_FAILING.into()))
+        Some(Unended::Uncertainty(STILL_FAILING.into()))
     } else {
         None
     }

@@ -118,8 +118,8 @@ fn of_cluster(
         return never_again(facts, bound, failover, served_ms, unit);
     };
     let ends = [first_ms - failover.resolution_ms, first_ms + failover.resolution_ms];
-    let doubt = format!("known only to ± {:.0} ms", failover.resolution_ms);
-    without_served(between(bound, first_ms, ends, unit, doubt), served_ms)
+    let uncertainty = format!("known only to ± {:.0} ms", failover.resolution_ms);
+    without_served(between(bound, first_ms, ends, unit, uncertainty), served_ms)
 }
 
 /// The cluster's figure stands for every route to nodes, so the least of theirs counts. Without one, any
@@ -149,9 +149,9 @@ fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
         );
         return Measurement { samples: 1, verdict, ..Measurement::unknown(reason) };
     };
-    let doubt = format!("known only to {:.0} ms; write at a higher rate", first_ms - last_failure_ms);
+    let uncertainty = format!("known only to {:.0} ms; write at a higher rate", first_ms - last_failure_ms);
     let figure =
-        without_served(between(bound, first_ms, [last_failure_ms, first_ms], unit, doubt), served_ms);
+        without_served(between(bound, first_ms, [last_failure_ms, first_ms], unit, uncertainty), served_ms);
     if interlude_ms < LISTED_OUTAGE_MS {
         return figure;
     }
@@ -161,11 +161,17 @@ fn of_route(bound: &Bound, recovery: &RouteRecovery, unit: f64) -> Measurement {
     ))
 }
 
-/// `doubt` is the note if the bound lies between the ends.
-fn between(bound: &Bound, measured_ms: f64, ends_ms: [f64; 2], unit: f64, doubt: String) -> Measurement {
+/// `uncertainty` is the note if the bound lies between the ends.
+fn between(
+    bound: &Bound,
+    measured_ms: f64,
+    ends_ms: [f64; 2],
+    unit: f64,
+    uncertainty: String,
+) -> Measurement {
     let interval = ends_ms.map(|end_ms| end_ms.max(0.0) * unit);
     let verdict = verdict_of(bound, interval);
-    let note = if verdict == Verdict::Inconclusive { doubt } else { String::new() };
+    let note = if verdict == Verdict::Inconclusive { uncertainty } else { String::new() };
     Measurement { measured: Some(measured_ms * unit), interval: Some(interval), samples: 1, verdict, note }
 }
 

@@ -29,7 +29,7 @@ pub(super) struct InvariantRows {
     pub lost_writes: u64,
 }
 
-enum Found {
+enum CheckResult {
     Checked(Checked),
     /// A restore has spoilt the evidence.
     Undone,
@@ -44,7 +44,7 @@ pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid
     for (id, found) in checked {
         let is_expected = scenario.expects(id.name());
         match found {
-            Ok(Found::Checked(found)) => {
+            Ok(CheckResult::Checked(found)) => {
                 let is_required = is_expected || is_valid && lacks_usual_evidence(facts, id);
                 let mut uncut = uncut_row(id.name(), is_required, found, &claims.knowledge);
                 add_metrics(id, facts, &mut uncut.row);
@@ -60,7 +60,7 @@ pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid
                 }
                 all.add(&claims, uncut);
             }
-            Ok(Found::Undone) => {
+            Ok(CheckResult::Undone) => {
                 let mut observation = Observation::new(id.name(), CheckOutcome::Undecided);
                 observation.claim(
                     Excuse::NatureOfFault,
@@ -73,8 +73,8 @@ pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid
         }
     }
     match guarded(|| of_the_scenario(facts)) {
-        Ok(own) => {
-            for (id, found) in own {
+        Ok(checked) => {
+            for (id, found) in checked {
                 all.add(&claims, uncut_row(&id, true, found, &claims.knowledge));
             }
         }
@@ -105,7 +105,7 @@ fn lacks_usual_evidence(facts: &Facts, id: InvariantId) -> bool {
     }
 }
 
-fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
+fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<CheckResult>)> {
     let scenario = &facts.run.info.scenario;
     let has_row = |id: InvariantId| scenario.expects(id.name()) || (Checker::new(id).has_data)(facts);
     let is_undone =
@@ -114,8 +114,8 @@ fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
     let together = guarded(|| check_together(facts, |id| !is_undone(id) && has_row(id))).unwrap_or_default();
     let check = |id: InvariantId| match together.iter().find(|(done, _)| *done == id) {
         _ if is_undone(id) => guarded(|| check_despite_restore(facts, id)),
-        Some((_, found)) => Ok(Found::Checked(found.clone())),
-        None => guarded(|| Found::Checked((Checker::new(id).check)(facts))),
+        Some((_, found)) => Ok(CheckResult::Checked(found.clone())),
+        None => guarded(|| CheckResult::Checked((Checker::new(id).check)(facts))),
     };
     InvariantId::ALL
         .into_par_iter()
@@ -127,16 +127,16 @@ fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<Found>)> {
 
 /// A restore does not take back a wrong response that clients had got before it, nor one that no earlier
 /// state explains.
-fn check_despite_restore(facts: &Facts, id: InvariantId) -> Found {
+fn check_despite_restore(facts: &Facts, id: InvariantId) -> CheckResult {
     let restore_ms = facts.first_restore_ms();
     let mut found = (Checker::new(id).check)(facts);
     found
         .violations
         .retain(|violation| nature_of_fault::outlives_rollback(violation, restore_ms, f64::INFINITY));
     if found.violations.is_empty() {
-        return Found::Undone;
+        return CheckResult::Undone;
     }
-    Found::Checked(Checked { note: "judged only for what a restore cannot cause".to_owned(), ..found })
+    CheckResult::Checked(Checked { note: "judged only for what a restore cannot cause".to_owned(), ..found })
 }
 
 impl InvariantRows {

@@ -13,9 +13,9 @@ fn rows_of(facts: &Facts, index: usize) -> Vec<LoadRow> {
     let load = &facts.loads[index];
     let mut rows = Vec::new();
     let within =
-        |start_ms, end_ms| Tally::from_requests(facts.of_load(load).unsorted_within(start_ms, end_ms));
+        |start_ms, end_ms| LoadTally::from_requests(facts.of_load(load).unsorted_within(start_ms, end_ms));
     let mut total = 0.0;
-    let mut all = Tally::default();
+    let mut all = LoadTally::default();
     let mut counted_ms = 0.0;
     for span in facts.phases.iter().filter(|span| (Phase::WarmUp..=Phase::Recovery).contains(&span.phase)) {
         let tally = within(span.start_ms, span.end_ms);
@@ -50,7 +50,7 @@ pub fn planned(facts: &Facts, index: usize, span: &PhaseSpan) -> Option<f64> {
 }
 
 #[derive(Default)]
-struct Tally {
+struct LoadTally {
     send_lags: Latencies,
     latencies: Latencies,
     ok: u64,
@@ -58,7 +58,7 @@ struct Tally {
     conflicts: u64,
 }
 
-impl Tally {
+impl LoadTally {
     fn from_requests<'h>(ops: impl Iterator<Item = Request<'h>>) -> Self {
         let (mut tally, mut send_lags, mut latencies) = <(Self, Recorder, Recorder)>::default();
         ops.for_each(|op| {

@@ -167,13 +167,13 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     objectives.extend(limited_load::rows(facts));
     objectives.extend(logged_traffic::row(facts));
 
-    let mut doubts: Vec<String> = validity.into_iter().map(|reason| reason.text).collect();
-    doubts.extend(upgrade_losses::lost_configuration(facts));
-    doubts.extend(invariant_rows::not_shown(facts, &invariants));
+    let mut uncertainties: Vec<String> = validity.into_iter().map(|reason| reason.text).collect();
+    uncertainties.extend(upgrade_losses::lost_configuration(facts));
+    uncertainties.extend(invariant_rows::not_shown(facts, &invariants));
     if !objectives.iter().any(|row| row.gating) && !invariants.iter().any(|row| row.gating) {
-        doubts.push("the scenario expects nothing, so nothing was judged for the verdict".into());
+        uncertainties.push("the scenario expects nothing, so nothing was judged for the verdict".into());
     }
-    if !doubts.is_empty() {
+    if !uncertainties.is_empty() {
         observations.push(Observation::new(WHOLE_RUN, CheckOutcome::Undecided));
     }
     let Decision { verdict, mut excuses } = decide(&observations);
@@ -182,7 +182,7 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
         let recovery = ObjectiveId::RecoveryRedundancy.name();
         excuses.retain(|used| used.excuse != Excuse::NotUnderTest || used.check != recovery);
     }
-    let mut reasons = reasons(&objectives, &invariants, doubts);
+    let mut reasons = reasons(&objectives, &invariants, uncertainties);
     if verdict == Verdict::Inconclusive {
         let overload = overload_rows::overload_rows(facts);
         reasons.extend(overload.iter().map(|row| format!("the machine was overloaded: {}", row.note)));
@@ -260,14 +260,18 @@ fn undecide(verdict: &mut Verdict, note: &mut String, evidence: &str) {
     *note = sentences([format!("missed, but {evidence}"), std::mem::take(note)]);
 }
 
-fn reasons(objectives: &[ObjectiveRow], invariants: &[InvariantRow], doubts: Vec<String>) -> Vec<String> {
+fn reasons(
+    objectives: &[ObjectiveRow],
+    invariants: &[InvariantRow],
+    uncertainties: Vec<String>,
+) -> Vec<String> {
     // A server that breaks down causes most of the other failures, so it comes first.
     let (first, others): (Vec<_>, Vec<_>) = invariants
         .iter()
         .filter(|row| row.gating && row.verdict != Verdict::Pass)
         .partition(|row| row.id == SERVER_SOUND && row.verdict == Verdict::Fail);
     let mut reasons: Vec<String> = first.into_iter().map(reason).collect();
-    reasons.extend(doubts);
+    reasons.extend(uncertainties);
     for row in objectives.iter().filter(|row| row.gating && row.verdict != Verdict::Pass) {
         let measured = row.measured.map_or("nothing measured".into(), |measured| {
             match row.unit.as_str() {
@@ -289,11 +293,11 @@ fn reasons(objectives: &[ObjectiveRow], invariants: &[InvariantRow], doubts: Vec
 /// Why an invariant did not pass.
 fn reason(row: &InvariantRow) -> String {
     let unknown = row.violations.iter().find(|violation| !violation.is_excused());
-    let why = match unknown {
+    let reason = match unknown {
         Some(violation) if row.verdict == Verdict::Fail || row.note.is_empty() => &violation.summary,
         _ => &row.note,
     };
-    format!("{} {}: {why}", row.id, row.verdict)
+    format!("{} {}: {reason}", row.id, row.verdict)
 }
 
 fn control(facts: &Facts) -> Control {

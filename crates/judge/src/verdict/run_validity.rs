@@ -65,7 +65,7 @@ pub fn reasons(facts: &Facts, unfinished: Option<Unfinished>) -> Vec<Reason> {
     (harness(facts, unfinished).into_iter().map(with(Cause::Harness)))
         .chain(course.map(with(Cause::Course)))
         .chain(surroundings(facts).into_iter().map(|(cause, text)| Reason { text, cause }))
-        .chain(super::stand_ins::doubts(&facts.run.info).into_iter().map(with(Cause::StandIn)))
+        .chain(super::stand_ins::uncertainties_of(&facts.run.info).into_iter().map(with(Cause::StandIn)))
         .chain(of_load.map(with(Cause::Course)))
         .collect()
 }

@@ -6,7 +6,7 @@ use vaultquake_model::{Placement, RunInfo, Server};
 const BUILT_INTO_OPENBAO: [&str; 3] = ["kmip", "static", "transit"];
 
 /// Why the run cannot pass; empty without a configuration of the user.
-pub fn doubts(info: &RunInfo) -> Vec<String> {
+pub fn uncertainties_of(info: &RunInfo) -> Vec<String> {
     let Some(config) = &info.scenario.deployment.config else { return Vec::new() };
     let storage = config.untested_storage.as_ref().map(|storage| {
         format!(
@@ -30,13 +30,13 @@ pub fn doubts(info: &RunInfo) -> Vec<String> {
 /// Rewriting a file repairs its mistakes.
 fn failed_file(info: &RunInfo) -> Option<String> {
     let deployment = &info.scenario.deployment;
-    let Placement::Rewritten(why) = &deployment.hosts.placement else { return None };
+    let Placement::Rewritten(reason) = &deployment.hosts.placement else { return None };
     if !deployment.twin.as_ref()?.has_failed_file {
         return None;
     }
     Some(format!(
         "only rewritten files ran, because {}. If yours work in production, state `rewrite: true` in vaultquake.yaml",
-        why.trim_end_matches('.')
+        reason.trim_end_matches('.')
     ))
 }
 
@@ -77,16 +77,16 @@ mod tests {
         assert_eq!(verdict(ServerConfig::default(), "2.7.1", "2.7.2").0, Verdict::Pass);
         let file =
             ServerConfig { untested_storage: Some("storage \"file\"".into()), ..ServerConfig::default() };
-        let (verdict, why) = verdict(file, "2.7.1", "2.7.2");
-        assert!(verdict == Verdict::Inconclusive && why.contains("storage \"file\""), "{why}");
+        let (verdict, reason) = verdict(file, "2.7.1", "2.7.2");
+        assert!(verdict == Verdict::Inconclusive && reason.contains("storage \"file\""), "{reason}");
     }
 
     #[test]
     fn an_upgrade_to_a_version_without_the_users_seal_does_not_pass() {
         let with = |kind: &str| ServerConfig { seal: Some(kind.into()), ..ServerConfig::default() };
         for to in ["2.7.0", "2.10.1", "3.0.0"] {
-            let (verdict, why) = verdict(with("awskms"), "2.6.2", to);
-            assert!(verdict == Verdict::Inconclusive && why.contains("needs a plugin"), "{why}");
+            let (verdict, reason) = verdict(with("awskms"), "2.6.2", to);
+            assert!(verdict == Verdict::Inconclusive && reason.contains("needs a plugin"), "{reason}");
         }
         assert_eq!(verdict(with("awskms"), "2.6.1", "2.6.2").0, Verdict::Pass);
         assert_eq!(verdict(with("transit"), "2.6.2", "2.7.2").0, Verdict::Pass);

@@ -22,8 +22,8 @@ pub fn assert_same_in_tiny_pieces(run: &SavedRun, whole: &RunResult) {
 }
 
 fn from_folder(run: &SavedRun, sizes: Sizes) -> (RunResult, ChartData) {
-    let place = tempfile::tempdir().unwrap();
-    let folder = RunFolder::make(place.path()).unwrap();
+    let directory = tempfile::tempdir().unwrap();
+    let folder = RunFolder::make(directory.path()).unwrap();
     save(run, &folder);
     FolderJudge::read(RunSource::open(&folder).unwrap(), sizes, &|_| {}).result_and_picture()
 }
@@ -52,10 +52,10 @@ fn simulated(seed: u64) -> SavedRun {
 
 /// Changes one response, often to what another request got, however long before or after.
 fn plant(rng: &mut ChaCha12Rng, history: &mut Vec<Operation>) {
-    let place = rng.random_range(0..history.len());
-    let alike: Vec<_> = history.iter().filter(|op| op.key == history[place].key).cloned().collect();
+    let index = rng.random_range(0..history.len());
+    let alike: Vec<_> = history.iter().filter(|op| op.key == history[index].key).cloned().collect();
     let other = &alike[rng.random_range(0..alike.len())];
-    let op = &mut history[place];
+    let op = &mut history[index];
     match rng.random_range(0..9) {
         0..3 if op.op.reads_a_secret() => {
             op.version = other.version;
@@ -74,7 +74,7 @@ fn plant(rng: &mut ChaCha12Rng, history: &mut Vec<Operation>) {
             op.done_us = other.done_us;
         }
         7 => op.request.clone_from(&other.request),
-        _ => drop(history.remove(place)),
+        _ => drop(history.remove(index)),
     }
 }
 

@@ -65,8 +65,8 @@ impl<'s> Server<'s> {
 
     /// The words of a probe that runs a single command.
     pub fn probe_command(&self, probe: &Probe) -> Option<Vec<String>> {
-        let words = items(&probe.exec.as_ref()?.command);
-        let Some(script) = script_of(words) else { return Some(words.to_vec()) };
+        let command = items(&probe.exec.as_ref()?.command);
+        let Some(script) = script_of(command) else { return Some(command.to_vec()) };
         let [only] = &commands(script)?[..] else { return None };
         Some(self.process.environment.arguments(&only.words))
     }

@@ -39,7 +39,7 @@ impl Risk {
             (Code::InjectorNotRedundant, Harm::Outage) => Code::SingleInjector,
             (code, _) => code,
         };
-        let mut what = format!("{} {}", sentence(&found.what), sentence(&found.why));
+        let mut what = format!("{} {}", sentence(&found.what), sentence(&found.reason));
         // These have many possible causes.
         if matches!(
             code,

@@ -12,7 +12,7 @@ use k8s_openapi::api::policy::v1::PodDisruptionBudget;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use std::ops::Deref;
 use std::path::{Path, PathBuf};
-use vaultquake_configcheck::{Address, Config, Place, Release, Stanza, Surroundings};
+use vaultquake_configcheck::{Address, Config, ConfigLocation, Release, Stanza, Surroundings};
 use vaultquake_input::{ConfigFile, ConfigText, Hcl};
 
 /// The key of the ConfigMap in which the charts put the configuration of the values.
@@ -39,14 +39,14 @@ impl Parsed {
         let parse =
             |it: &ConfigText| Some(ConfigFile { path: it.path.clone(), hcl: Hcl::parse(&it.text).ok()? });
         let files: Vec<ConfigFile> = texts.iter().map(parse).collect::<Option<_>>().unwrap_or_default();
-        let own = |(name, _): (&str, &str)| {
+        let server_variable = |(name, _): (&str, &str)| {
             Some(process.prefixes().iter().find_map(|it| name.strip_prefix(it))?.to_owned())
         };
         let surroundings = Surroundings {
-            variables: process.environment.all().filter_map(own).collect(),
+            variables: process.environment.all().filter_map(server_variable).collect(),
             has_no_other_variables: process.environment.unseen.is_empty() && !process.does_more,
             has_other_files: files.is_empty() || !process.unseen.is_empty() || !process.missing.is_empty(),
-            name_place: None,
+            name_location: None,
         };
         let tagged = release_of(installation);
         let release = tagged.unwrap_or(Release::newest(installation.product));
@@ -213,7 +213,7 @@ impl<'s> Server<'s> {
     }
 
     /// An edit in words, of one line of the configuration.
-    pub fn edit_at(&self, at: Place, text: String) -> Fix {
+    pub fn edit_at(&self, at: ConfigLocation, text: String) -> Fix {
         self.configure(at.path, Edit::Described { line: Some(at.line), text })
     }
 

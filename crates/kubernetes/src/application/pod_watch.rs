@@ -28,11 +28,11 @@ pub struct PodWatch {
     keeps_running: bool,
     reports: mpsc::UnboundedSender<PodReport>,
     requested: Instant,
-    seen: watch::Sender<Seen>,
+    seen: watch::Sender<PodObservations>,
 }
 
 #[derive(Clone, Copy, Default)]
-struct Seen {
+struct PodObservations {
     /// By the clock of its node.
     started: Option<Timestamp>,
     has_secret: bool,
@@ -107,7 +107,7 @@ impl PodWatch {
     /// the servers.
     async fn last_look(&self) -> Result<(), String> {
         let looked = async {
-            let Seen { has_secret, has_exited, .. } = *self.seen.borrow();
+            let PodObservations { has_secret, has_exited, .. } = *self.seen.borrow();
             if has_secret && self.keeps_running && !has_exited {
                 self.log(SIDECAR, false, Some(LOG_LINES)).await?;
             }
@@ -122,10 +122,10 @@ impl PodWatch {
     async fn look(&self) -> Result<(), Failure> {
         let pod = self.api.namespaced::<Pod>().find(&self.name).await?;
         let pod = pod.ok_or_else(|| Failure::Lost("somebody evicted or deleted the pod".to_owned()))?;
-        if let Some(why) = interference(&pod) {
-            return Err(Failure::Lost(why));
+        if let Some(reason) = interference(&pod) {
+            return Err(Failure::Lost(reason));
         }
-        let Seen { has_secret, has_exited, .. } = *self.seen.borrow();
+        let PodObservations { has_secret, has_exited, .. } = *self.seen.borrow();
         if !has_secret {
             match container(&pod, INIT).filter(|init| has_run(init)) {
                 Some(init) => self.look_at_init(init).await?,

@@ -41,9 +41,9 @@ pub fn interference(pod: &Pod) -> Option<String> {
     }
     statuses(pod).find_map(|it| {
         let end = last_end(it).filter(|end| end.exit_code >= NOT_ITS_OWN_EXIT)?;
-        let why = phrase(&end.reason, &end.message);
+        let reason = phrase(&end.reason, &end.message);
         Some(format!(
-            "its container {} was killed or cannot run: exit code {} ({why})",
+            "its container {} was killed or cannot run: exit code {} ({reason})",
             it.name, end.exit_code
         ))
     })

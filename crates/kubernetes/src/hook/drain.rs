@@ -67,18 +67,18 @@ fn to_evict(mut pods: Vec<Pod>, consent: DrainConsent) -> Result<Vec<Pod>> {
         ),
     ];
     let refusals = refusals.iter().filter(|(pods, ..)| !pods.is_empty());
-    let why: String =
+    let reason: String =
         refusals.map(|(pods, what, way_out)| format!("\n  {what}: {pods}; {way_out}")).collect();
-    if why.is_empty() { Ok(pods) } else { bail!("`kubectl drain` would refuse it too{why}") }
+    if reason.is_empty() { Ok(pods) } else { bail!("`kubectl drain` would refuse it too{reason}") }
 }
 
-fn not_drained(node: &str, why: impl ToString) -> KubeError {
-    KubeError::failed(&format!("the node {node} is not drained"), why)
+fn not_drained(node: &str, reason: impl ToString) -> KubeError {
+    KubeError::failed(&format!("the node {node} is not drained"), reason)
 }
 
 async fn pods_to_evict(api: &KubeApi, node: &str, consent: DrainConsent<'_>) -> Result<Vec<Pod>, KubeError> {
     let on_it = ListParams::default().fields(&format!("spec.nodeName={node}"));
-    to_evict(api.cluster_wide().list_with(&on_it).await?, consent).map_err(|why| not_drained(node, why))
+    to_evict(api.cluster_wide().list_with(&on_it).await?, consent).map_err(|reason| not_drained(node, reason))
 }
 
 /// The pods that a drain of the node would evict now, or why it would be refused. Only reads.
@@ -87,12 +87,12 @@ pub async fn plan_drain(api: &KubeApi, node: &str, consent: DrainConsent<'_>) ->
         return Err(not_drained(node, "there is no such node; `kubectl get nodes` lists them"));
     };
     if found.spec.as_ref().is_some_and(|spec| spec.unschedulable == Some(true)) {
-        let why = if found.annotations().contains_key(DRAINED) {
+        let reason = if found.annotations().contains_key(DRAINED) {
             &format!("a run has cordoned it; if it was killed, run `vaultquake kube clean --drain {node}`")
         } else {
             "somebody else has already cordoned it"
         };
-        return Err(not_drained(node, why));
+        return Err(not_drained(node, reason));
     }
     pods_to_evict(api, node, consent).await
 }
@@ -201,10 +201,10 @@ mod tests {
 
     #[test]
     fn a_bare_pod_is_never_evicted() {
-        let why = to_evict(vec![pod("debug", "", true)], CAREFUL).unwrap_err().to_string();
+        let reason = to_evict(vec![pod("debug", "", true)], CAREFUL).unwrap_err().to_string();
         assert!(
-            why.contains("replace these pods: shop/debug;") && why.contains("volumes: shop/debug;"),
-            "{why}"
+            reason.contains("replace these pods: shop/debug;") && reason.contains("volumes: shop/debug;"),
+            "{reason}"
         );
         let consent = DrainConsent { emptydir_data: true, ..CAREFUL };
         assert!(

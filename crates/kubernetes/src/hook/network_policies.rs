@@ -41,11 +41,11 @@ fn policies(pod: &Pod, peers: &[String], owner: Option<&Owner>) -> Result<[Netwo
             egress: None,
         }),
     };
-    let [own, others] = policy_names(name(pod));
+    let [of_pod, others] = policy_names(name(pod));
     let it = [name(pod).to_owned()];
     let not_from_it = allow([CLUSTER_PORT], Some(pods_whose_name_is("NotIn", &it)));
     Ok([
-        policy(&own, pods_whose_name_is("In", &it), vec![open.clone()]),
+        policy(&of_pod, pods_whose_name_is("In", &it), vec![open.clone()]),
         policy(&others, pods_whose_name_is("In", peers), vec![open, not_from_it]),
     ])
 }
@@ -101,10 +101,10 @@ mod tests {
     fn a_cut_closes_the_port_between_servers_only() {
         let cut_off = server("bao-1");
         let peer = server("bao-0");
-        let [own, others] = policies(&cut_off, &["bao-0".into(), "bao-2".into()], None).unwrap();
-        assert!(applies_to(&own, &cut_off) && !applies_to(&own, &peer));
+        let [of_pod, others] = policies(&cut_off, &["bao-0".into(), "bao-2".into()], None).unwrap();
+        assert!(applies_to(&of_pod, &cut_off) && !applies_to(&of_pod, &peer));
         assert!(applies_to(&others, &peer) && !applies_to(&others, &cut_off));
-        assert_eq!(json!(own.spec.unwrap().ingress), json!([{ "ports": [{ "port": 8200 }] }]));
+        assert_eq!(json!(of_pod.spec.unwrap().ingress), json!([{ "ports": [{ "port": 8200 }] }]));
         let between_servers = &others.spec.unwrap().ingress.unwrap()[1];
         let from = items(&between_servers.from)[0].pod_selector.as_ref().unwrap();
         assert!(selects(from, labels(&peer)) && !selects(from, labels(&cut_off)));

@@ -1,7 +1,7 @@
 //! The service account of the runner pods, with its role. They belong to the first pod, so Kubernetes removes
 //! them with it.
 
-use crate::api::{Handle, Kind, KubeApi, KubeError};
+use crate::api::{ApiErrorKind, Handle, KubeApi, KubeError};
 use crate::hook::OURS;
 use crate::rbac_role::{ACCOUNT, ApiAction, Scope, pod_rights};
 use k8s_openapi::api::core::v1::ServiceAccount;
@@ -13,13 +13,13 @@ use std::collections::BTreeSet;
 use vaultquake_kubecheck::resources::label;
 
 /// An account that this run has created.
-pub(super) struct Account {
+pub(super) struct RunnerAccount {
     accounts: Handle<ServiceAccount>,
     roles: Handle<Role>,
     bindings: Handle<RoleBinding>,
 }
 
-impl Account {
+impl RunnerAccount {
     /// `None` if there is one already, which belongs to somebody who chose its rights. After an error nothing
     /// is left. What reaches beyond the namespace is for its owner to allow.
     pub async fn create(
@@ -64,7 +64,7 @@ impl Account {
     }
 }
 
-async fn remove_own<K: Kind>(objects: &Handle<K>) -> Result<(), KubeError> {
+async fn remove_own<K: ApiErrorKind>(objects: &Handle<K>) -> Result<(), KubeError> {
     if objects.find(ACCOUNT).await?.is_some_and(|there| there.labels().contains_key(OURS)) {
         objects.delete(ACCOUNT).await
     } else {
@@ -74,7 +74,7 @@ async fn remove_own<K: Kind>(objects: &Handle<K>) -> Result<(), KubeError> {
 
 /// Creates an object, in the place of one from an earlier run. That cannot be used again: it may have other
 /// rights, and Kubernetes may be about to remove it with that run's pod.
-async fn replace<K: Kind>(objects: &Handle<K>, mut object: K) -> Result<(), KubeError> {
+async fn replace<K: ApiErrorKind>(objects: &Handle<K>, mut object: K) -> Result<(), KubeError> {
     object.labels_mut().insert(OURS.to_owned(), "runner".to_owned());
     match objects.create(&object).await {
         Err(error) if error.is_code(409) => {

@@ -78,10 +78,13 @@ pub fn fit(spec: &mut PodSpec, size: &Size, namespace: &Resources, pods: u64) {
             continue;
         }
         for container in containers(spec) {
-            let own = container.resources.get_or_insert_default();
-            let (request, limit) =
-                bounds.choose(wanted, amount(&own.requests, resource), amount(&own.limits, resource));
-            for (list, value) in [(&mut own.requests, Some(request)), (&mut own.limits, limit)] {
+            let resources = container.resources.get_or_insert_default();
+            let (request, limit) = bounds.choose(
+                wanted,
+                amount(&resources.requests, resource),
+                amount(&resources.limits, resource),
+            );
+            for (list, value) in [(&mut resources.requests, Some(request)), (&mut resources.limits, limit)] {
                 let Some(value) = value else { continue };
                 list.get_or_insert_default().entry(resource.to_owned()).or_insert(quantity(resource, value));
             }
@@ -190,11 +193,11 @@ mod tests {
         storage: Wanted { request: 512 * MIB, limit: 8192 * MIB },
     };
 
-    fn fitted(objects: &str, own: Value, pods: u64) -> Value {
+    fn fitted(objects: &str, given: Value, pods: u64) -> Value {
         let namespace = Resources::parse(&format!("kind: Other\n---\n{objects}")).unwrap();
         assert_eq!(namespace.unreadable, [""; 0]);
         let mut spec =
-            serde_json::from_value(json!({ "containers": [{ "name": "a", "resources": own }] })).unwrap();
+            serde_json::from_value(json!({ "containers": [{ "name": "a", "resources": given }] })).unwrap();
         fit(&mut spec, &SIZE, &namespace, pods);
         json!(spec.containers[0].resources)
     }

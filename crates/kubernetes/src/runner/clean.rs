@@ -1,7 +1,7 @@
 //! Removes what killed runs left in a namespace. It is found by its label, so nothing of others is touched.
 
 use super::Runner;
-use crate::api::{Handle, Kind, KubeApi, KubeError};
+use crate::api::{ApiErrorKind, Handle, KubeApi, KubeError};
 use crate::hook::{OURS, chaos_mesh};
 use crate::rbac_role::RUNNER;
 use k8s_openapi::api::core::v1::{Pod, ServiceAccount};
@@ -37,7 +37,7 @@ pub async fn remove_cuts(api: &KubeApi) -> Result<Vec<String>, KubeError> {
     Ok(removed)
 }
 
-async fn remove_ours<K: Kind>(objects: &Handle<K>, kind: &str) -> Result<Vec<String>, KubeError> {
+async fn remove_ours<K: ApiErrorKind>(objects: &Handle<K>, kind: &str) -> Result<Vec<String>, KubeError> {
     let mut removed = Vec::new();
     for name in ours(objects).await? {
         objects.delete(&name).await?;
@@ -47,7 +47,7 @@ async fn remove_ours<K: Kind>(objects: &Handle<K>, kind: &str) -> Result<Vec<Str
 }
 
 /// The names of the objects that runs have created.
-pub(super) async fn ours<K: Kind>(objects: &Handle<K>) -> Result<Vec<String>, KubeError> {
+pub(super) async fn ours<K: ApiErrorKind>(objects: &Handle<K>) -> Result<Vec<String>, KubeError> {
     let list = objects.list(&format!("{OURS} in (runner,fault)")).await?;
     Ok(list.iter().map(ResourceExt::name_any).collect())
 }

@@ -27,7 +27,7 @@ pub use program_bundle::{ProgramBundle, own_program};
 use crate::api::{Handle, KubeApi, KubeError};
 use crate::hook::only;
 use crate::rbac_role::{ApiAction, RUNNER as POD, Scope};
-use account::Account;
+use account::RunnerAccount;
 use k8s_openapi::api::core::v1::{Event, Node, Pod};
 use kube::api::{ListParams, LogParams};
 use kube::{Resource, ResourceExt};
@@ -134,7 +134,7 @@ impl Runner {
         runner.make_room().await?;
         let pods = servers.pod_names();
         let scope = Scope { namespace: &api.namespace, set: servers.name(), pods: &pods, nodes: &[] };
-        let account = Account::create(api, &scope, actions).await?;
+        let account = RunnerAccount::create(api, &scope, actions).await?;
         let created = runner.create(pod).await;
         let Some(account) = account else { return created.map(|_| runner) };
         let error = match created.map(|pod| pod.owner_ref(&()).unwrap_or_default()) {

@@ -127,11 +127,11 @@ mod tests {
                 Placement { image: None, avoid: &[], patch: &PodPatch::parse(patch).unwrap(), pods: 1 };
             json!(manifest(RUNNER, &servers, &placement).unwrap().spec)
         };
-        let own = spec("{}");
-        assert_eq!(own["nodeSelector"][ARCH], processor());
-        assert_eq!(own["securityContext"]["runAsNonRoot"], true);
-        assert_eq!(own["containers"][0]["volumeMounts"][1]["mountPath"], "/tmp");
-        assert_eq!(own["containers"][0]["resources"]["limits"]["cpu"], "200m");
+        let generated = spec("{}");
+        assert_eq!(generated["nodeSelector"][ARCH], processor());
+        assert_eq!(generated["securityContext"]["runAsNonRoot"], true);
+        assert_eq!(generated["containers"][0]["volumeMounts"][1]["mountPath"], "/tmp");
+        assert_eq!(generated["containers"][0]["resources"]["limits"]["cpu"], "200m");
         let patched = spec(
             "spec: { securityContext: { runAsUser: 7 }, containers: [{ name: runner, resources: { limits: { \
              cpu: 100m } } }] }",

@@ -46,22 +46,27 @@ impl PodPatch {
         if let Some(path) = unknown_field(&merged, &json!(changed)) {
             bail!("a Pod has no field `{}`", path.trim_start_matches('.'));
         }
-        let own = &pod.metadata;
+        let metadata = &pod.metadata;
         let theirs = &mut changed.metadata;
         let differs = |new: &Option<String>, old: &Option<String>| new.is_some() && new != old;
-        if differs(&theirs.name, &own.name) || differs(&theirs.namespace, &own.namespace) {
+        if differs(&theirs.name, &metadata.name) || differs(&theirs.namespace, &metadata.namespace) {
             return Err("the name and the namespace cannot be changed; remove them from `metadata`".into());
         }
-        theirs.name.clone_from(&own.name);
-        theirs.owner_references.clone_from(&own.owner_references);
-        theirs.labels.get_or_insert_default().extend(own.labels.clone().unwrap_or_default());
+        theirs.name.clone_from(&metadata.name);
+        theirs.owner_references.clone_from(&metadata.owner_references);
+        theirs.labels.get_or_insert_default().extend(metadata.labels.clone().unwrap_or_default());
         let containers = changed.spec.as_ref().map_or(&[][..], |spec| &spec.containers);
-        for own in pod.spec.iter().flat_map(|spec| &spec.containers).map(|own| &own.name) {
-            if !containers.iter().any(|container| container.name == *own) {
-                bail!("the container `{own}` cannot be removed");
+        for container_name in
+            pod.spec.iter().flat_map(|spec| &spec.containers).map(|container| &container.name)
+        {
+            if !containers.iter().any(|container| container.name == *container_name) {
+                bail!("the container `{container_name}` cannot be removed");
             }
             if let Some(other) = containers.iter().find(|container| container.image.is_none()) {
-                bail!("the container `{}` has no image; the one to change is named `{own}`", other.name);
+                bail!(
+                    "the container `{}` has no image; the one to change is named `{container_name}`",
+                    other.name
+                );
             }
         }
         Ok(changed)

@@ -61,11 +61,15 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
     if status.phase.as_deref() == Some("Failed") && status.reason.is_some() {
         return PodState::Failed(phrase(&status.reason, &status.message));
     }
-    let own = items(&status.container_statuses).iter().find(|it| it.name == container);
-    if let Some(reason) = items(&status.init_container_statuses).iter().chain(own).find_map(failure) {
+    let container_status = items(&status.container_statuses).iter().find(|it| it.name == container);
+    if let Some(reason) =
+        items(&status.init_container_statuses).iter().chain(container_status).find_map(failure)
+    {
         return PodState::Failed(reason);
     }
-    if own.is_some_and(|own| own.state.as_ref().is_some_and(|state| state.running.is_some())) {
+    if container_status.is_some_and(|container_status| {
+        container_status.state.as_ref().is_some_and(|state| state.running.is_some())
+    }) {
         return PodState::Running;
     }
     let describe = |event: &Event| phrase(&event.reason, &event.message);
@@ -159,8 +163,12 @@ mod tests {
                 "--runner-patch",
             ),
         ] {
-            let PodState::Failed(why) = state(status, &[]) else { panic!("{part}") };
-            assert!(why.contains(part) && way_out(&why).contains(advice), "{why}: {}", way_out(&why));
+            let PodState::Failed(reason) = state(status, &[]) else { panic!("{part}") };
+            assert!(
+                reason.contains(part) && way_out(&reason).contains(advice),
+                "{reason}: {}",
+                way_out(&reason)
+            );
         }
     }
 

@@ -82,11 +82,11 @@ mod tests {
     #[test]
     fn libraries_are_copied_under_the_names_that_the_loader_looks_for() {
         let folder = tempfile::Builder::new().prefix("usr lib64").tempdir().unwrap();
-        let own = libraries(&fs::read_to_string("/proc/self/maps").unwrap(), Path::new(""));
+        let loaded = libraries(&fs::read_to_string("/proc/self/maps").unwrap(), Path::new(""));
         let mut maps = String::new();
         for (start, as_on_rhel) in [("libc", "libc-2.28.so"), ("ld-", "ld-2.28.so")] {
             let copy = folder.path().join(as_on_rhel);
-            fs::copy(own.iter().find(|path| file_name(path).starts_with(start)).unwrap(), &copy).unwrap();
+            fs::copy(loaded.iter().find(|path| file_name(path).starts_with(start)).unwrap(), &copy).unwrap();
             maps += &format!("7f00-7f01 r-xp 00000000 fd:00 42   {}\n", copy.display());
         }
         let program = Path::new("/dev/null");

@@ -23,8 +23,8 @@ pub struct CutOff {
 }
 
 fn script(servers: &[SocketAddr]) -> String {
-    let words: String = servers.iter().map(|it| format!(" '{} {}'", it.ip(), it.port())).collect();
-    format!("set --{words}{SCRIPT}")
+    let arguments: String = servers.iter().map(|it| format!(" '{} {}'", it.ip(), it.port())).collect();
+    format!("set --{arguments}{SCRIPT}")
 }
 
 fn read(printed: &str, servers: usize) -> Option<CutOff> {

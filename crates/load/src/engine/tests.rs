@@ -224,7 +224,7 @@ async fn every_read_of_a_remote_runner_is_recorded_on_the_clock_of_the_run() {
     running.stop();
     drained(&engine).await;
     assert_eq!((serving.await.unwrap(), journal(&folder).as_str()), (Ok(()), ""));
-    let (theirs, own): (Vec<_>, Vec<_>) = history.try_iter().partition(|op| op.runner == Some(2));
+    let (theirs, local): (Vec<_>, Vec<_>) = history.try_iter().partition(|op| op.runner == Some(2));
     assert!(!theirs.is_empty());
     assert_eq!(theirs.len(), far.count(&format!("GET {}", engine.keys.data_path(0))));
     for op in &theirs {
@@ -232,7 +232,7 @@ async fn every_read_of_a_remote_runner_is_recorded_on_the_clock_of_the_run() {
         assert_eq!(op.digest, Some(engine.keys.digest("a value")));
         assert!(op.due_us > 400_000, "{op:?}");
     }
-    let count = |kind| own.iter().filter(|op| op.op == kind).count();
+    let count = |kind| local.iter().filter(|op| op.op == kind).count();
     assert!(count(Workload::Kv2Write).abs_diff(2 * count(Workload::Kv2Read)) <= 2, "half of the reads stay");
 }
 

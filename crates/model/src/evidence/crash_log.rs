@@ -366,7 +366,7 @@ created by github.com/hashicorp/raft.(*raftState).goFunc in goroutine 1
         // The output of Vault 1.21 for an invalid configuration.
         let then = "2026-12-20T01:22:39.592Z [INFO]  proxy environment: http_proxy=\"\" https_proxy=\"\" \
                     no_proxy=\"\"\n";
-        for (why, rest) in [
+        for (reason, rest) in [
             (
                 "ERROR: disable_mlock must be configured 'true' or 'false': Mlock prevents",
                 "memory from being swapped to disk for security reasons, but can cause Vault\non Integrated \
@@ -375,7 +375,7 @@ created by github.com/hashicorp/raft.(*raftState).goFunc in goroutine 1
             ("Unknown storage type foo", ""),
             ("error parsing Seal configuration: Unknown KMS type \"foo\"", ""),
         ] {
-            assert_eq!(exit_reason(&log_tail(&format!("{why}\n{rest}{then}"))), Some(why));
+            assert_eq!(exit_reason(&log_tail(&format!("{reason}\n{rest}{then}"))), Some(reason));
         }
         let alone = "error loading configuration from c.hcl: error parsing 'seal': seal.static: unknown \
                      seal type static";

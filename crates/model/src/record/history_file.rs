@@ -83,7 +83,7 @@ impl HistoryFile {
         let number = number.checked_sub(1).ok_or_else(changed)?;
         let block = &self.blocks[number];
         let Open { file, cached } = &mut *self.open.lock().unwrap();
-        let known = cached.iter().position(|it| it.block == number).and_then(|place| cached.remove(place));
+        let known = cached.iter().position(|it| it.block == number).and_then(|index| cached.remove(index));
         let found = match known {
             Some(found) => found,
             None => {

@@ -158,9 +158,9 @@ impl LineFile {
             let mut waiting = BTreeMap::new();
             let mut buffer = Vec::new();
             // This thread parses whenever it has nothing to take.
-            let mut own = || parse_next(empty[0].try_recv().ok()?, &mut buffer, 0);
+            let mut next_block = || parse_next(empty[0].try_recv().ok()?, &mut buffer, 0);
             while let Some((number, parsed)) =
-                finished.try_recv().unwrap_or_else(|_| own().or_else(|| finished.recv().ok()?))
+                finished.try_recv().unwrap_or_else(|_| next_block().or_else(|| finished.recv().ok()?))
             {
                 waiting.insert(number, parsed);
                 while let Some(Parsed { mut values, lines, block, thread }) = waiting.remove(&taken.blocks) {

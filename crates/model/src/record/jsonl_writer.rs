@@ -197,8 +197,8 @@ mod tests {
 
     #[test]
     fn a_compressed_history_can_be_read_while_it_is_written() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::at(place.path());
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(directory.path());
         let run = kill_run().build();
         folder.write_whole("run.json", &serde_json::to_vec(&run.info).unwrap()).unwrap();
         let writer = HistoryWriter::create(&folder.compressed_history()).unwrap();

@@ -57,14 +57,14 @@ impl Scratch {
     ///
     /// # Panics
     /// The disk does not return what was written.
-    pub fn read(&self, place: &Range<u64>, bytes: &mut Vec<u8>) {
-        bytes.resize((place.end - place.start) as usize, 0);
+    pub fn read(&self, range: &Range<u64>, bytes: &mut Vec<u8>) {
+        bytes.resize((range.end - range.start) as usize, 0);
         match &self.file {
-            Some(file) if place.start < self.in_file => {
-                file.read_exact_at(bytes, place.start).expect("the temporary file can be read")
+            Some(file) if range.start < self.in_file => {
+                file.read_exact_at(bytes, range.start).expect("the temporary file can be read")
             }
             _ => {
-                let start = (place.start - self.in_file) as usize;
+                let start = (range.start - self.in_file) as usize;
                 let length = bytes.len();
                 bytes.copy_from_slice(&self.rest[start..start + length]);
             }
@@ -84,11 +84,11 @@ mod tests {
             [Scratch::default(), Scratch::in_folder(folder.path(), 50), Scratch::in_folder(&missing, 50)]
         {
             let content = |number: u8| vec![number; number.into()];
-            let places: Vec<_> = (0..30).map(|n| scratch.append(|bytes| bytes.extend(content(n)))).collect();
+            let indices: Vec<_> = (0..30).map(|n| scratch.append(|bytes| bytes.extend(content(n)))).collect();
             assert!(scratch.folder.is_none() || scratch.rest.len() <= 50);
             let mut bytes = Vec::new();
-            for (number, place) in (0..).zip(&places) {
-                scratch.read(place, &mut bytes);
+            for (number, index) in (0..).zip(&indices) {
+                scratch.read(index, &mut bytes);
                 assert_eq!(bytes, content(number));
             }
             assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);

@@ -114,14 +114,14 @@ impl EndingKind {
 
     /// As JSON and the file of `--accept` have it.
     pub fn name(self) -> &'static str {
-        self.words().0
+        self.labels().0
     }
 
     pub fn noun(self) -> &'static str {
-        self.words().1
+        self.labels().1
     }
 
-    fn words(self) -> (&'static str, &'static str) {
+    fn labels(self) -> (&'static str, &'static str) {
         match self {
             Self::Token => ("token", "token"),
             Self::Lease => ("lease", "lease"),

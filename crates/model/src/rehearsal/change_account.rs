@@ -122,11 +122,11 @@ enum PhrasePart {
 }
 
 impl Phrase {
-    /// Each `%` in `words` stands for the next of the names.
-    pub fn new(words: &str, names: &[&str]) -> Self {
+    /// Each `%` in `text` stands for the next of the names.
+    pub fn new(text: &str, names: &[&str]) -> Self {
         let mut names = names.iter().map(|name| PhrasePart::Name((*name).to_owned()));
         let parts =
-            words.split('%').flat_map(|words| [Some(PhrasePart::Words(words.to_owned())), names.next()]);
+            text.split('%').flat_map(|words| [Some(PhrasePart::Words(words.to_owned())), names.next()]);
         Self(parts.flatten().collect())
     }
 
@@ -138,7 +138,7 @@ impl Phrase {
 
     pub fn text(&self, shown: &dyn Fn(&str) -> String) -> String {
         let text = |part: &PhrasePart| match part {
-            PhrasePart::Words(words) => words.clone(),
+            PhrasePart::Words(text) => text.clone(),
             PhrasePart::Name(name) => shown(name),
         };
         self.0.iter().map(text).collect()
@@ -146,13 +146,13 @@ impl Phrase {
 }
 
 impl<T: AsRef<str>> From<T> for Phrase {
-    fn from(words: T) -> Self {
-        Self(vec![PhrasePart::Words(words.as_ref().to_owned())])
+    fn from(text: T) -> Self {
+        Self(vec![PhrasePart::Words(text.as_ref().to_owned())])
     }
 }
 
 /// In the largest unit that leaves no rest, such as `65 s`, `90 min` or `32 d`.
-pub fn lifetime_words(seconds: u64) -> String {
+pub fn describe_lifetime(seconds: u64) -> String {
     let mut units = [(86_400, "d"), (3_600, "h"), (60, "min")].into_iter();
     let (length, unit) =
         units.find(|(unit, _)| seconds > 60 && seconds.is_multiple_of(*unit)).unwrap_or((1, "s"));
@@ -253,7 +253,7 @@ mod tests {
     #[test]
     fn a_lifetime_is_never_rounded() {
         assert_eq!(
-            [0, 60, 65, 5_400, 2_764_800].map(lifetime_words),
+            [0, 60, 65, 5_400, 2_764_800].map(describe_lifetime),
             ["0 s", "60 s", "65 s", "90 min", "32 d"]
         );
     }

@@ -114,7 +114,8 @@ pub struct EntryProblem {
     pub first_key: String,
     /// Its position among the entries of the snapshot, from 1.
     pub first_position: u64,
-    pub why: String,
+    #[serde(rename = "why")]
+    pub reason: String,
 }
 
 /// What one mount, or one part of the server's own data, holds.

@@ -135,8 +135,8 @@ impl FindingKey {
         if let Some(subject) = &self.subject {
             name += &format!(" ({subject})");
         }
-        match [&self.item, &self.scenario].into_iter().find(|place| !place.is_empty()) {
-            Some(place) => format!("{name} in {place}"),
+        match [&self.item, &self.scenario].into_iter().find(|subject| !subject.is_empty()) {
+            Some(subject) => format!("{name} in {subject}"),
             None => name,
         }
     }

@@ -198,9 +198,9 @@ impl ActionEnded {
     pub fn words(&self) -> String {
         let text = if self.said.is_empty() { String::new() } else { format!(" ({})", self.said.join("; ")) };
         match (&self.unsent, &self.unanswered, self.exit_code, self.status) {
-            (Some(why), ..) => format!("it was not sent: {why}"),
-            (_, Some(why), _, Some(status)) => format!("status {status}, but {why}"),
-            (_, Some(why), ..) => format!("no answer: {why}"),
+            (Some(reason), ..) => format!("it was not sent: {reason}"),
+            (_, Some(reason), _, Some(status)) => format!("status {status}, but {reason}"),
+            (_, Some(reason), ..) => format!("no answer: {reason}"),
             (_, _, Some(code), _) => format!("exit code {code}{text}"),
             (.., Some(status)) => format!("status {status}{text}"),
             _ => format!("it did not end by itself{text}"),

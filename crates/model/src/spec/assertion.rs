@@ -117,7 +117,7 @@ impl FieldCondition {
     }
 
     /// What came instead, in words: `data.ttl is 0`.
-    fn words(&self, seen: SeenField) -> String {
+    fn description(&self, seen: SeenField) -> String {
         match seen {
             SeenField::Missing => format!("{} is missing", self.name),
             SeenField::Number(number) => format!("{} is {number}", self.name),
@@ -140,13 +140,13 @@ impl Assertion {
             Actor::Operator => "",
             Actor::Tenant => " for a tenant",
         };
-        let place = match &self.on {
+        let nodes = match &self.on {
             NodeSelector::Each => "each node".to_owned(),
             NodeSelector::Leader => "the leader".to_owned(),
             NodeSelector::Follower => "a follower".to_owned(),
             NodeSelector::Node(id) => id.to_string(),
         };
-        let mut text = format!("{what} {response}{whom} on {place} within {}", self.within);
+        let mut text = format!("{what} {response}{whom} on {nodes} within {}", self.within);
         for (number, FieldCondition { name, condition }) in self.fields.iter().enumerate() {
             text += if number == 0 { ", with " } else { " and " };
             text += &match condition {
@@ -194,7 +194,7 @@ impl Assertion {
         };
         if self.has_status(response) {
             let wrong = self.fields_with(response).filter(|(field, seen)| !field.holds(*seen));
-            return wrong.map(|(field, seen)| field.words(seen)).collect::<Vec<_>>().join(" and ");
+            return wrong.map(|(field, seen)| field.description(seen)).collect::<Vec<_>>().join(" and ");
         }
         match (status, &response.said[..]) {
             (307, _) => "307 (a redirect to the leader)".to_owned(),

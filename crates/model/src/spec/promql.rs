@@ -48,10 +48,10 @@ pub fn prometheus_duration(text: &str) -> Result<Span, QuantityError> {
 pub fn scaled_expression(expr: &str, scale: f64, shortest: Span) -> Result<String, String> {
     let mut scaled = String::new();
     let mut copied = 0;
-    for Time { place, length, is_window } in parse(expr)?.times {
+    for Time { range, length, is_window } in parse(expr)?.times {
         let least = if is_window { shortest } else { STEP_MIN };
-        scaled += &format!("{}{}", &expr[copied..place.start], Span(length.0.mul_f64(scale)).max(least));
-        copied = place.end;
+        scaled += &format!("{}{}", &expr[copied..range.start], Span(length.0.mul_f64(scale)).max(least));
+        copied = range.end;
     }
     Ok(scaled + &expr[copied..])
 }
@@ -68,7 +68,7 @@ pub(super) fn selectors_of(expr: &str) -> Vec<Selector> {
 }
 
 struct Time {
-    place: Range<usize>,
+    range: Range<usize>,
     length: Span,
     is_window: bool,
 }
@@ -263,7 +263,7 @@ impl<'t> Parser<'t> {
         let text = self.take_while(fits);
         let shown = if is_window { format!("[{text}]") } else { text.to_owned() };
         let length = prometheus_duration(text).map_err(|_| format!("`{shown}` is not a duration"))?;
-        self.times.push(Time { place: self.at - text.len()..self.at, length, is_window });
+        self.times.push(Time { range: self.at - text.len()..self.at, length, is_window });
         Ok(())
     }
 }

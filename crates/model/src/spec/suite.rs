@@ -34,14 +34,14 @@ pub struct Group {
 }
 
 impl Group {
-    /// After how many nights the item at `place` of `count` runs; 0 means tonight. Consecutive nights take
+    /// After how many nights the item at `index` of `count` runs; 0 means tonight. Consecutive nights take
     /// consecutive items, so that all items run within as few nights as possible.
-    pub fn turn_in(&self, place: usize, count: usize, night: u64) -> u64 {
+    pub fn turn_in(&self, index: usize, count: usize, night: u64) -> u64 {
         let Some(a_night) = self.a_night.filter(|a_night| usize::from(*a_night) < count) else { return 0 };
         let count = count as u128;
         let a_night = u128::from(a_night);
-        let place = place as u128;
-        let is_in = |night: u128| (place + count - night * a_night % count) % count < a_night;
+        let index = index as u128;
+        let is_in = |night: u128| (index + count - night * a_night % count) % count < a_night;
         (0..count as u64).find(|later| is_in(u128::from(night) + u128::from(*later))).unwrap_or(0)
     }
 
@@ -212,9 +212,9 @@ mod tests {
                 let mut turns = vec![0; count];
                 for night in 0..nights {
                     let tonight: Vec<usize> =
-                        (0..count).filter(|place| group.turn_in(*place, count, first + night) == 0).collect();
+                        (0..count).filter(|index| group.turn_in(*index, count, first + night) == 0).collect();
                     assert_eq!(tonight.len(), count.min(usize::from(a_night)));
-                    tonight.into_iter().for_each(|place| turns[place] += 1);
+                    tonight.into_iter().for_each(|index| turns[index] += 1);
                 }
                 assert!(turns.iter().all(|turns| *turns >= 1), "{count} {a_night} {turns:?}");
             }
@@ -225,7 +225,7 @@ mod tests {
     #[test]
     fn an_item_knows_after_how_many_nights_it_runs() {
         let group = group(Some(1));
-        let turns: Vec<u64> = (0..4).map(|place| group.turn_in(place, 4, 5)).collect();
+        let turns: Vec<u64> = (0..4).map(|index| group.turn_in(index, 4, 5)).collect();
         assert_eq!(turns, [3, 0, 1, 2]);
     }
 }

@@ -134,10 +134,10 @@ impl<F: FnMut(Record)> Cluster<F> {
         (self.take)(Record::Entry(Entry { t_ms, event }));
     }
 
-    fn role(&mut self, place: usize, t_ms: f64, role: Role) {
+    fn role(&mut self, index: usize, t_ms: f64, role: Role) {
         self.write(
             t_ms,
-            Event::Role { node: node(NODES[place % 3]), role, previous_ms: (t_ms - 20.0).max(0.0) },
+            Event::Role { node: node(NODES[index % 3]), role, previous_ms: (t_ms - 20.0).max(0.0) },
         );
     }
 
@@ -153,7 +153,7 @@ impl<F: FnMut(Record)> Cluster<F> {
     }
 
     fn begin(&mut self) {
-        (0..3).for_each(|place| self.role(place, 0.0, if place == 0 { Role::Active } else { Role::Standby }));
+        (0..3).for_each(|index| self.role(index, 0.0, if index == 0 { Role::Active } else { Role::Standby }));
         self.redundancy(0.0, 3);
         self.write(ms(START_US), Event::Phase { phase: Phase::Steady });
     }
@@ -223,10 +223,10 @@ impl<F: FnMut(Record)> Cluster<F> {
         let op = self.loads[load].workload;
         let route = self.loads[load].route.clone();
         let (faults, since_us) = self.plan.faults_at(moment_us);
-        let place = if route == Route::Leader { faults % 3 } else { self.below(3) as usize };
+        let index = if route == Route::Leader { faults % 3 } else { self.below(3) as usize };
         let spread_us = 1 + self.below(4 * self.plan.gap_us);
         let sent_us = moment_us - self.below(spread_us);
-        let is_down = since_us < LEADERLESS_US || since_us < DOWN_US && place == (faults + 2) % 3;
+        let is_down = since_us < LEADERLESS_US || since_us < DOWN_US && index == (faults + 2) % 3;
         let (outcome, error, done_us) = match (is_down, self.below(4)) {
             (false, _) => (Outcome::Ok, None, moment_us + self.below(spread_us)),
             (true, 0) => (Outcome::Unknown, Some(ErrorKind::Timeout), sent_us + DEADLINE_US),
@@ -238,7 +238,7 @@ impl<F: FnMut(Record)> Cluster<F> {
             client: Some(self.below(8) as u16),
             op,
             route,
-            node: Some(node(NODES[place])),
+            node: Some(node(NODES[index])),
             due_us: sent_us - self.below(200),
             sent_us,
             done_us,
@@ -259,7 +259,7 @@ impl<F: FnMut(Record)> Cluster<F> {
             Some(key) if op.stores_a_version() => self.store(&mut operation, key as usize, moment_us),
             // A standby is a little behind.
             Some(key) if !is_down => {
-                self.read(&mut operation, key as usize, moment_us - 3_000 * u64::from(place != faults % 3))
+                self.read(&mut operation, key as usize, moment_us - 3_000 * u64::from(index != faults % 3))
             }
             _ => {}
         }

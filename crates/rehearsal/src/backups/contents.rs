@@ -168,8 +168,8 @@ mod tests {
         let mut random = ChaCha12Rng::seed_from_u64(1);
         for _ in 0..200 {
             let mut state = b"\x06\x0a\x01k\x12\x01v".repeat(3);
-            let place = random.random_range(0..state.len());
-            state[place] = random.random();
+            let index = random.random_range(0..state.len());
+            state[index] = random.random();
             let _ = read(&state);
         }
     }

@@ -99,7 +99,9 @@ fn choose(files: Vec<(SnapshotFile, bool)>) -> Option<Listing> {
 }
 
 fn has_extension(file: &SnapshotFile, extensions: &[&str]) -> bool {
-    file.path.extension().is_some_and(|own| extensions.iter().any(|it| own.eq_ignore_ascii_case(it)))
+    file.path
+        .extension()
+        .is_some_and(|extension| extensions.iter().any(|it| extension.eq_ignore_ascii_case(it)))
 }
 
 /// The name without its digits, which is the same for all files of one backup job.

@@ -86,7 +86,7 @@ mod tests {
     #[test]
     fn a_broken_newest_file_is_never_skipped() {
         let whole = snapshot(&[("core/keyring", "x"), ("logical/a/b", "y")]);
-        for (content, words) in [(&whole[..0], "empty"), (&whole[..5], "cut off")] {
+        for (content, expected) in [(&whole[..0], "empty"), (&whole[..5], "cut off")] {
             let folder = tempfile::tempdir().unwrap();
             std::fs::write(folder.path().join("raft-1"), &whole).unwrap();
             let newest = folder.path().join("raft-2");
@@ -95,7 +95,7 @@ mod tests {
             File::options().write(true).open(&newest).unwrap().set_modified(later).unwrap();
             let backups = Backups::read(folder.path(), &|_| {}).unwrap();
             assert_eq!(backups.newest.path, newest);
-            assert!(matches!(&backups.condition, Condition::Broken { why } if why.contains(words)));
+            assert!(matches!(&backups.condition, Condition::Broken { why } if why.contains(expected)));
             assert_eq!(backups.previous.unwrap().1.entries(), 2);
         }
     }

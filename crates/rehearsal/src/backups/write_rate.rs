@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::HashMap;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
-use vaultquake_auditlog::{Operation, Outcome, Request, Traffic};
+use vaultquake_auditlog::{LoggedOutcome, Operation, Request, Traffic};
 use vaultquake_model::error::{Context, Result};
 
 const PROGRESS_EVERY: Duration = Duration::from_secs(10);
@@ -69,7 +69,7 @@ fn is_write(request: &Request) -> bool {
         Operation::Read => !is_kv && has_part(&|part| part == "creds"),
         Operation::List | Operation::Other => false,
     };
-    changes && matches!(request.outcome, Outcome::Succeeded | Outcome::Unknown)
+    changes && matches!(request.outcome, LoggedOutcome::Succeeded | LoggedOutcome::Unknown)
 }
 
 #[cfg(test)]
@@ -86,7 +86,7 @@ mod tests {
             data: serde_json::Value::Null,
             longest_array: 0,
             wrap_ttl: 0,
-            outcome: Outcome::Succeeded,
+            outcome: LoggedOutcome::Succeeded,
             times: 30,
         }
     }
@@ -104,7 +104,10 @@ mod tests {
         ] {
             assert_eq!(is_write(&request(operation, engine, path)), expected, "{path}");
         }
-        assert!(!is_write(&Request { outcome: Outcome::Denied, ..request(Operation::Update, "kv", "a/b") }));
+        assert!(!is_write(&Request {
+            outcome: LoggedOutcome::Denied,
+            ..request(Operation::Update, "kv", "a/b")
+        }));
     }
 
     #[test]

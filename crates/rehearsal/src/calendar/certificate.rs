@@ -64,7 +64,7 @@ impl Certificate {
 
     pub fn is_issued_by(&self, other: &Self) -> bool {
         let ids = self.authority_key_id.as_ref().zip(other.key_id.as_ref());
-        self.issuer == other.subject && ids.is_none_or(|(named, own)| named == own)
+        self.issuer == other.subject && ids.is_none_or(|(named, candidate)| named == candidate)
     }
 
     /// Whether it is an authority, and `other` has the same subject and key, and lives longer.

@@ -152,20 +152,20 @@ impl Acceptances<'_> {
         let fits = |pattern: &Option<String>, text: Option<&str>| {
             pattern.as_ref().is_none_or(|pattern| text.is_some_and(|text| fits_glob(pattern, text)))
         };
-        let place = self
+        let index = self
             .entries
             .iter()
             .position(|it| it.kind == kind && fits(&it.path, Some(path)) && fits(&it.client, client))?;
-        self.used.insert(place);
-        Some(self.entries[place].reason.clone())
+        self.used.insert(index);
+        Some(self.entries[index].reason.clone())
     }
 
     fn unused(&self) -> impl Iterator<Item = CalendarGap> {
-        self.entries.iter().enumerate().filter(|(place, _)| !self.used.contains(place)).map(|(_, entry)| {
+        self.entries.iter().enumerate().filter(|(index, _)| !self.used.contains(index)).map(|(_, entry)| {
             let name = entry.client.as_deref().or(entry.path.as_deref()).unwrap_or_default();
-            let why =
+            let reason =
                 format!("The entry for {name} fits nothing. Remove it, so that it hides nothing later.");
-            CalendarGap { verdict: Verdict::Pass, path: "--accept".to_owned(), why, accepted: None }
+            CalendarGap { verdict: Verdict::Pass, path: "--accept".to_owned(), why: reason, accepted: None }
         })
     }
 }

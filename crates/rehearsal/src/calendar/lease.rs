@@ -126,10 +126,10 @@ impl Life {
         let mut lives = Vec::new();
         while let Some((lease, parent)) = open.pop() {
             let is_renewed = lease.renewal(snapshot, log_end) == Renewal::Regular;
-            let own = lease.end(is_renewed, snapshot);
-            let own_end = own.as_ref().map(|(at, _)| *at);
+            let lease_end = lease.end(is_renewed, snapshot);
+            let own_end = lease_end.as_ref().map(|(at, _)| *at);
             let inherited = parent.as_ref().and_then(|parent| parent.end_of_children());
-            let end = own.into_iter().chain(inherited).min_by_key(|(at, _)| *at);
+            let end = lease_end.into_iter().chain(inherited).min_by_key(|(at, _)| *at);
             let life = Rc::new(Self { lease, is_renewed, own_end, end, parent });
             let below = life.lease.token.as_ref().and_then(|token| children.remove(&token.id));
             open.extend(below.into_iter().flatten().map(|child| (child, Some(life.clone()))));

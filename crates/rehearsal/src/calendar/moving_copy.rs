@@ -38,8 +38,8 @@ impl<'c> MovingCopy<'c> {
         let began = Instant::now();
         let Sandbox { job, copied, .. } = sandbox;
         // Its log stays private, because it names leases.
-        let place = sandbox.place("ahead")?;
-        let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
+        let folder = sandbox.node_folder("ahead")?;
+        let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &folder)?;
         node.allow_raw_access()?;
         if plan.fixed_clock.is_none() {
             set_clock(&node, after(taken_at, -HOUR))?;

@@ -113,8 +113,8 @@ impl Found {
         }
     }
 
-    pub fn computed(mut self, why: &str) -> Self {
-        self.conclude(EndingProof::Computed { why: why.to_owned() });
+    pub fn computed(mut self, reason: &str) -> Self {
+        self.conclude(EndingProof::Computed { why: reason.to_owned() });
         self
     }
 

@@ -71,7 +71,8 @@ pub fn without_closed_opening(seal: &CopySeal, logs: &mut [StageLogs]) {
     let mut rows = seal.opening().into_iter().flat_map(|opening| opening.requests);
     if rows.any(|row| row.outcome == KmsOutcome::Closed) {
         for logs in logs {
-            logs.groups.retain(|group| !OF_THE_SEALS_TEST.iter().any(|words| group.message.contains(words)));
+            logs.groups
+                .retain(|group| !OF_THE_SEALS_TEST.iter().any(|phrase| group.message.contains(phrase)));
         }
     }
 }

@@ -60,8 +60,8 @@ mod tests {
 
     #[test]
     fn a_key_is_found_in_any_file_and_never_quoted() {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::make(place.path()).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::make(directory.path()).unwrap();
         let log = folder.logs().join("n1.log");
         let key = STANDARD.encode([7; 33]);
         let access = Credentials {

@@ -36,8 +36,9 @@ impl Cli {
     /// These would override the address or the login. `bao` prefers its own variables, and falls back on
     /// those of Vault.
     pub fn clear_overrides(self) -> PlanCommand {
-        let own = if self.0 == Product::Vault { "" } else { " BAO_AGENT_ADDR BAO_TOKEN BAO_NAMESPACE" };
-        ran(format!("unset{own} VAULT_AGENT_ADDR VAULT_TOKEN VAULT_NAMESPACE"))
+        let more_variables =
+            if self.0 == Product::Vault { "" } else { " BAO_AGENT_ADDR BAO_TOKEN BAO_NAMESPACE" };
+        ran(format!("unset{more_variables} VAULT_AGENT_ADDR VAULT_TOKEN VAULT_NAMESPACE"))
     }
 }
 

@@ -93,12 +93,12 @@ impl WayBack<'_> {
             } else {
                 leader.map(|leader| join_command(cli, &leader.address))
             };
-            let own: Vec<_> =
+            let per_node: Vec<_> =
                 join.into_iter().chain(self.keys().map(|_| cli.run("operator unseal"))).collect();
-            if !own.is_empty() || nodes.last() == Some(node) {
+            if !per_node.is_empty() || nodes.last() == Some(node) {
                 commands.push(cli.point_at(&node.address));
             }
-            commands.extend(own);
+            commands.extend(per_node);
         }
         commands.push(cli.run("operator raft autopilot state"));
         let (title, otherwise, once) = match leader {

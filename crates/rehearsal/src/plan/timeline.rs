@@ -33,7 +33,8 @@ pub fn timeline(method: UpgradeMethod, scenario: &Scenario, is_a_move: bool) -> 
         return (0..=nodes).flat_map(turn).collect();
     }
     // Kubernetes starts the next pod at once, and nginx has no health check to wait for.
-    let has_haproxy = scenario.deployment.client_path.balancers.iter().any(|own| !own.kind.is_nginx());
+    let has_haproxy =
+        scenario.deployment.client_path.balancers.iter().any(|balancer| !balancer.kind.is_nginx());
     let has_choice = has_haproxy && nodes >= 3 && method == UpgradeMethod::InPlace;
     let balancer = Some(if has_choice { BalancerHandling::Cheapest } else { BalancerHandling::Ignore });
     let undone = [step(Upgrade, Target::Follower), step(Downgrade, Target::Each)];

@@ -100,12 +100,12 @@ fn outage(load: &Load, faults: &[FaultRow], result: &RunResult) -> Option<RouteO
         _ => "of clients that try any node",
     };
     let began_ms = faults.first()?.requested_ms;
-    let own = result.outages.iter().filter(|outage| {
+    let outages = result.outages.iter().filter(|outage| {
         outage.operation == load.workload.to_string()
             && outage.route == load.route.to_string()
             && outage.end_ms > began_ms
     });
-    let lengths_ms: Vec<_> = own.map(|outage| outage.end_ms - outage.start_ms).collect();
+    let lengths_ms: Vec<_> = outages.map(|outage| outage.end_ms - outage.start_ms).collect();
     Some(RouteOutage {
         clients: format!("{requests} {route}"),
         longest_ms: lengths_ms.iter().copied().fold(0.0, f64::max),

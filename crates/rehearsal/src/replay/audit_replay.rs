@@ -195,7 +195,7 @@ pub fn assign(traffic: Traffic, survey: &Survey, clients: &mut Vec<Client>) -> (
             (None, Some(identity)) => {
                 finder.find(identity, &request.namespace).map(Sender::Client).ok_or(LogFate::UnknownClient)
             }
-            (None, None) if request.outcome == auditlog::Outcome::Denied => Err(LogFate::NoToken),
+            (None, None) if request.outcome == auditlog::LoggedOutcome::Denied => Err(LogFate::NoToken),
             (None, None) => Ok(Sender::Client(ANONYMOUS)),
         };
         let entity = identity.map(|identity| identity.entity_id.clone()).filter(|id| !id.is_empty());
@@ -304,8 +304,8 @@ fn replaced(
 }
 
 /// How far the old version of the copy did what production did.
-pub fn fate(logged: auditlog::Outcome, before: &Response) -> LogFate {
-    use auditlog::Outcome::{Denied, Failed, Succeeded, Unknown};
+pub fn fate(logged: auditlog::LoggedOutcome, before: &Response) -> LogFate {
+    use auditlog::LoggedOutcome::{Denied, Failed, Succeeded, Unknown};
     match (logged, before.outcome()) {
         (Denied, Outcome::Denied) | (Succeeded | Unknown, Outcome::Success | Outcome::Absent) => {
             LogFate::Replayed
@@ -333,7 +333,7 @@ mod tests {
             data,
             longest_array: 0,
             wrap_ttl: 0,
-            outcome: auditlog::Outcome::Succeeded,
+            outcome: auditlog::LoggedOutcome::Succeeded,
             times: 1,
         };
         let rules = Rules::new(&survey, &survey, &objects);
@@ -357,9 +357,9 @@ mod tests {
     #[test]
     fn a_request_counts_as_replayed_only_if_the_copy_responds_as_production_did() {
         let of = |logged, status| fate(logged, &Response { status, body: Value::Null });
-        assert_eq!(of(auditlog::Outcome::Succeeded, 200), LogFate::Replayed);
-        assert_eq!(of(auditlog::Outcome::Succeeded, 500), LogFate::PermissionOnly);
-        assert_eq!(of(auditlog::Outcome::Succeeded, 403), LogFate::NotAsInProduction);
-        assert_eq!(of(auditlog::Outcome::Denied, 200), LogFate::NotAsInProduction);
+        assert_eq!(of(auditlog::LoggedOutcome::Succeeded, 200), LogFate::Replayed);
+        assert_eq!(of(auditlog::LoggedOutcome::Succeeded, 500), LogFate::PermissionOnly);
+        assert_eq!(of(auditlog::LoggedOutcome::Succeeded, 403), LogFate::NotAsInProduction);
+        assert_eq!(of(auditlog::LoggedOutcome::Denied, 200), LogFate::NotAsInProduction);
     }
 }

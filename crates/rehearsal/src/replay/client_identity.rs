@@ -119,7 +119,7 @@ impl Client {
 
     pub fn is_in_group(&self, id: &str, survey: &Survey) -> bool {
         self.entity_in(survey).is_some_and(|entity| entity.groups.contains(id))
-            || self.group_in(survey).is_some_and(|own| survey.group_and_parents(own).contains(id))
+            || self.group_in(survey).is_some_and(|member_of| survey.group_and_parents(member_of).contains(id))
     }
 
     /// Whether the old side does not know its role, alias or group.

@@ -123,7 +123,7 @@ fn data(mut response: Response) -> Option<Value> {
 
 /// A busy or starting server. A key-value engine refuses requests for a moment after the start.
 fn is_transient(response: &Response) -> bool {
-    let says = |words: &str| response.error().contains(words);
+    let says = |phrase: &str| response.error().contains(phrase);
     match response.status {
         429 | 503 => true,
         // OpenBao refuses the second of two concurrent writes to an engine.
@@ -142,9 +142,9 @@ pub async fn for_each<I: IntoIterator, F: Future>(
     let results = &RefCell::new(Vec::new());
     // With one type for all work, the queue is compiled once.
     let tasks: &mut dyn Iterator<Item = _> =
-        &mut items.into_iter().map(work).enumerate().map(|(place, task)| {
+        &mut items.into_iter().map(work).enumerate().map(|(index, task)| {
             results.borrow_mut().push(None);
-            task.map(move |result| results.borrow_mut()[place] = Some(result)).boxed_local()
+            task.map(move |result| results.borrow_mut()[index] = Some(result)).boxed_local()
         });
     stream::iter(tasks).buffered(AT_ONCE).count().await;
     results.take().iter_mut().filter_map(Option::take).collect()

@@ -112,7 +112,8 @@ impl Clients {
         // An auth method need not record the role in the entity.
         for (id, role) in made_up {
             clients.retain(|client| {
-                client.entity.as_ref() != Some(&id) || client.role.as_ref().is_some_and(|own| *own != role)
+                client.entity.as_ref() != Some(&id)
+                    || client.role.as_ref().is_some_and(|candidate| *candidate != role)
             });
             clients.push(Client::of_entity(&id, &survey.entities[&id], survey.roles.get(&role)));
         }

@@ -114,7 +114,10 @@ fn narrow(traffic: &mut Traffic, arrivals: &[Arrival], share: &mut TrafficShare)
         match arrival.request.map(|index| &mut traffic.requests[index as usize]) {
             None => traffic.over_limit += 1,
             Some(request)
-                if matches!(request.outcome, auditlog::Outcome::Denied | auditlog::Outcome::Failed) =>
+                if matches!(
+                    request.outcome,
+                    auditlog::LoggedOutcome::Denied | auditlog::LoggedOutcome::Failed
+                ) =>
             {
                 leave_out(share, Omission::FailedInLog, 1);
             }
@@ -226,7 +229,7 @@ fn tracks(
     clients: &[Client],
 ) -> BTreeMap<Workload, Track> {
     let mut tracks = BTreeMap::<Workload, Track>::new();
-    let mut places = BTreeMap::new();
+    let mut positions = BTreeMap::new();
     for Candidate { number, request, client, .. } in kept {
         let workload = match request.operation {
             Operation::Login => Workload::RequestLogin,
@@ -234,12 +237,12 @@ fn tracks(
             _ => Workload::RequestRead,
         };
         let requests = &mut tracks.entry(workload).or_default().requests;
-        places.insert(numbers[*number] as u32, (workload, requests.len() as u32));
+        positions.insert(numbers[*number] as u32, (workload, requests.len() as u32));
         requests.push(request.prepared(clients[*client].token.as_deref()));
     }
     for arrival in arrivals {
-        if let Some((workload, place)) = arrival.request.and_then(|index| places.get(&index)) {
-            tracks.entry(*workload).or_default().arrivals.push((arrival.at - arrivals[0].at, *place));
+        if let Some((workload, position)) = arrival.request.and_then(|index| positions.get(&index)) {
+            tracks.entry(*workload).or_default().arrivals.push((arrival.at - arrivals[0].at, *position));
         }
     }
     tracks

@@ -34,7 +34,7 @@ pub enum Source {
     Rule(usize),
     Log {
         times: u64,
-        outcome: auditlog::Outcome,
+        outcome: auditlog::LoggedOutcome,
     },
     /// The role behind a request that the logs have this often, or the request as its client would send it
     /// later.
@@ -71,7 +71,7 @@ impl<'s> Plan<'s> {
     }
 
     pub fn add_rules(&mut self, clients: &[Client], rules: &Rules<'s>) {
-        let mut places = BTreeMap::new();
+        let mut positions = BTreeMap::new();
         let mut known = HashMap::new();
         let mut unusual = vec![0; clients.len()];
         let with_token =
@@ -91,30 +91,30 @@ impl<'s> Plan<'s> {
             let likenesses =
                 known.entry((key, class)).or_insert_with_key(|(_, class)| rules.likenesses(class, &held));
             for (rule, likeness) in held.iter().zip(likenesses) {
-                let place = *places.entry(*likeness).or_insert(self.groups.len());
-                if place == self.groups.len() {
+                let index = *positions.entry(*likeness).or_insert(self.groups.len());
+                if index == self.groups.len() {
                     self.groups.push(Group { rule: rule.clone(), others: Vec::new(), requests: 0 });
                 }
-                self.groups[place].others.push((number, rule.pattern.clone()));
+                self.groups[index].others.push((number, rule.pattern.clone()));
                 if rule.is_personal() || !is_checked && !rule.rule.grants("deny") {
                     is_checked = true;
-                    self.add(number, Source::Rule(place), [rules.spot_check(number, rule)]);
+                    self.add(number, Source::Rule(index), [rules.spot_check(number, rule)]);
                 }
             }
         }
-        for place in 0..self.groups.len() {
-            let mut holders = std::mem::take(&mut self.groups[place].others);
+        for index in 0..self.groups.len() {
+            let mut holders = std::mem::take(&mut self.groups[index].others);
             // The token of a client with unusual values may fail everywhere, and would show nothing.
             holders.sort_by_key(|(number, _)| unusual[*number]);
             let every = holders.len().div_ceil(if self.groups.len() > TRIED_TWICE_MAX { 1 } else { 2 });
             for (at, holder) in holders.into_iter().enumerate() {
                 if at % every != 0 {
-                    self.groups[place].others.push(holder);
+                    self.groups[index].others.push(holder);
                     continue;
                 }
-                let requests = self.groups[place].requests_of(&holder, clients, rules);
-                self.groups[place].requests = requests.len();
-                self.add(holder.0, Source::Rule(place), requests);
+                let requests = self.groups[index].requests_of(&holder, clients, rules);
+                self.groups[index].requests = requests.len();
+                self.add(holder.0, Source::Rule(index), requests);
             }
         }
     }
@@ -167,7 +167,7 @@ impl<'s> Plan<'s> {
             of_login.insert((client.role.clone(), client.entity.clone()), number);
             first_of_role.extend(client.role.as_ref().map(|role| (role, number)));
         }
-        for Logged { request: logged, sender, number: place, entity } in log {
+        for Logged { request: logged, sender, number: log_index, entity } in log {
             let number = match sender {
                 Sender::Client(number) => number,
                 Sender::Role(path) => {
@@ -175,7 +175,7 @@ impl<'s> Plan<'s> {
                         .into_iter()
                         .find_map(|entity| of_login.get(&(Some(path.clone()), entity)));
                     let source = Source::Log { times: logged.times, outcome: logged.outcome };
-                    match client.zip(logins.as_logged.get(&place)) {
+                    match client.zip(logins.as_logged.get(&log_index)) {
                         Some((client, login)) => self.add(*client, source, [login.clone()]),
                         None => *logins_of.entry(path).or_default() += logged.times,
                     }
@@ -195,7 +195,7 @@ impl<'s> Plan<'s> {
             }
             let roles =
                 rules.objects.uses(&request.path).iter().filter(|used| used.operation == Operation::ReadRole);
-            let is_given = logged.outcome == auditlog::Outcome::Succeeded;
+            let is_given = logged.outcome == auditlog::LoggedOutcome::Succeeded;
             self.add(number, Source::Behind { times: logged.times }, roles.filter(|_| is_given).cloned());
             let is_read = is_given && !request.operation.writes();
             for stand_in in stand_ins.get(&number).filter(|_| is_read).into_iter().flatten() {

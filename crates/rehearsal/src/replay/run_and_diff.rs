@@ -32,15 +32,15 @@ pub struct Comparison<'c> {
     of_role: BTreeMap<&'c str, Vec<usize>>,
     groups: Vec<Group<'c>>,
     causes: Option<Causes<'c>>,
-    seen: RefCell<Seen>,
+    seen: RefCell<KnownDifferences>,
 }
 
 #[derive(Default)]
-struct Seen {
+struct KnownDifferences {
     facts: ClientFacts,
     senders: HashSet<usize>,
     /// The place of each difference in the facts, so that a request of both a rule and a log is one.
-    places: HashMap<(usize, Operation, String, String, Effect), usize>,
+    indices: HashMap<(usize, Operation, String, String, Effect), usize>,
     /// The kinds of request by which the clients of a group lost or gained access in this phase.
     spreading: BTreeMap<usize, BTreeSet<(Operation, String)>>,
     /// Whether the old version let anybody use a key or role.
@@ -51,7 +51,7 @@ struct Seen {
 
 /// Not so for a logged request that worked in production, if the unchanged copy shows nothing about it.
 fn is_replayed(probe: &Probe, compared: &Compared) -> bool {
-    use vaultquake_auditlog::Outcome::{Succeeded, Unknown};
+    use vaultquake_auditlog::LoggedOutcome::{Succeeded, Unknown};
     match (probe.source, compared) {
         (Source::Log { outcome: Succeeded | Unknown, .. }, Compared::Both { before, .. }) => {
             before.succeeded() || before.status != 403 && probe.request.operation != Operation::Login
@@ -74,12 +74,12 @@ impl<'c> Comparison<'c> {
         for (number, client) in clients.iter().enumerate() {
             client.role.iter().for_each(|role| of_role.entry(role).or_default().push(number));
         }
-        let seen = RefCell::new(Seen { facts, ..Seen::default() });
+        let seen = RefCell::new(KnownDifferences { facts, ..KnownDifferences::default() });
         let this = Self { sides, rules, clients, usage, of_role, groups: plan.groups, causes, seen };
         let mut phases: BTreeMap<Phase, Vec<Probe>> = BTreeMap::new();
         plan.probes
             .into_iter()
-            .for_each(|probe| phases.entry(this.place(&probe.request).0).or_default().push(probe));
+            .for_each(|probe| phases.entry(this.phase_and_mount(&probe.request).0).or_default().push(probe));
         let mut represented: usize =
             this.groups.iter().map(|group| group.others.len() * group.requests).sum();
         for (phase, probes) in phases {
@@ -90,7 +90,7 @@ impl<'c> Comparison<'c> {
             this.send_all(others, &step, progress).await?;
             this.seen.borrow_mut().spreading.clear();
         }
-        let Seen { mut facts, senders, usable, unproven, .. } = this.seen.into_inner();
+        let KnownDifferences { mut facts, senders, usable, unproven, .. } = this.seen.into_inner();
         facts.clients = senders.len() as u64;
         facts.represented = represented as u64;
         for (what, _) in usable.into_iter().filter(|(_, is_usable)| !is_usable) {
@@ -105,18 +105,18 @@ impl<'c> Comparison<'c> {
         Ok(facts)
     }
 
-    fn place(&self, request: &Request) -> (Phase, Option<String>) {
+    fn phase_and_mount(&self, request: &Request) -> (Phase, Option<String>) {
         place(request, self.rules.old, self.rules.objects)
     }
 
     fn of_other_holders(&self) -> Vec<Probe> {
         let mut plan = Plan::default();
-        for (place, kinds) in &self.seen.borrow().spreading {
-            let group = &self.groups[*place];
+        for (index, kinds) in &self.seen.borrow().spreading {
+            let group = &self.groups[*index];
             for holder in &group.others {
                 let mut requests = group.requests_of(holder, self.clients, self.rules);
                 requests.retain(|request| kinds.contains(&(request.operation, request.variant.clone())));
-                plan.add(holder.0, Source::Rule(*place), requests);
+                plan.add(holder.0, Source::Rule(*index), requests);
             }
         }
         plan.probes
@@ -126,7 +126,7 @@ impl<'c> Comparison<'c> {
         let counter = Counter::new(step, probes.len(), progress);
         let mut lanes: BTreeMap<Result<String, usize>, Vec<Probe>> = BTreeMap::new();
         for (number, probe) in probes.into_iter().enumerate() {
-            lanes.entry(self.place(&probe.request).1.ok_or(number)).or_default().push(probe);
+            lanes.entry(self.phase_and_mount(&probe.request).1.ok_or(number)).or_default().push(probe);
         }
         let lanes = stream::iter(lanes.into_values()).map(Ok);
         lanes
@@ -151,7 +151,7 @@ impl<'c> Comparison<'c> {
             !self.rules.objects.uses(&probe.request.path).is_empty() && probe.request.before.is_none();
         let is_repeatable =
             !probe.request.operation.writes() || is_use && probe.request.operation == Operation::Update;
-        let returns_own_policies = self.place(&probe.request).0 == Phase::Logins
+        let returns_own_policies = self.phase_and_mount(&probe.request).0 == Phase::Logins
             || ["auth/token/renew-self", "auth/token/create"]
                 .iter()
                 .any(|end| probe.request.path.ends_with(end));
@@ -191,7 +191,7 @@ impl<'c> Comparison<'c> {
         }
     }
 
-    fn count(&self, seen: &mut Seen, probe: &Probe, before: &Response, after: &Response) {
+    fn count(&self, seen: &mut KnownDifferences, probe: &Probe, before: &Response, after: &Response) {
         let Request { operation, purpose, path, .. } = &probe.request;
         seen.facts.requests += 1;
         seen.senders.insert(probe.client);
@@ -227,14 +227,14 @@ impl<'c> Comparison<'c> {
 
     fn record(
         &self,
-        seen: &mut Seen,
+        seen: &mut KnownDifferences,
         probe: &Probe,
         (before, after): (&Response, &Response),
         (effect, detail): (Effect, String),
     ) {
         let client = &self.clients[probe.client];
         let request = &probe.request;
-        let is_login = self.place(request).0 == Phase::Logins;
+        let is_login = self.phase_and_mount(request).0 == Phase::Logins;
         if self.causes.as_ref().is_some_and(|causes| causes.is_repetition(client, request, [before, after])) {
             return;
         }
@@ -244,11 +244,11 @@ impl<'c> Comparison<'c> {
         let mut times = 0;
         let mut tried = None;
         match probe.source {
-            Source::Rule(place) => {
-                tried = Some(self.groups[place].rule.clone());
+            Source::Rule(index) => {
+                tried = Some(self.groups[index].rule.clone());
                 if effect != Effect::Same {
                     seen.spreading
-                        .entry(place)
+                        .entry(index)
                         .or_default()
                         .insert((request.operation, request.variant.clone()));
                 }
@@ -284,12 +284,12 @@ impl<'c> Comparison<'c> {
         for number in concerned {
             let key = (*number, request.operation, difference.path.clone(), request.variant.clone(), effect);
             let differences = &mut seen.facts.differences;
-            let place = *seen.places.entry(key).or_insert(differences.len());
-            if place == differences.len() {
+            let index = *seen.indices.entry(key).or_insert(differences.len());
+            if index == differences.len() {
                 differences
                     .push(Difference { client: self.clients[*number].name.clone(), ..difference.clone() });
             }
-            differences[place].times += std::mem::take(&mut times);
+            differences[index].times += std::mem::take(&mut times);
         }
     }
 

@@ -50,8 +50,8 @@ pub(super) fn lacks_a_name(backups: &Backups, names: &BTreeMap<String, String>) 
 }
 
 fn is_mount(folder: &str) -> bool {
-    let (_, own) = split_namespace(folder);
-    own.starts_with("logical/") || own.starts_with("auth/")
+    let (_, relative) = split_namespace(folder);
+    relative.starts_with("logical/") || relative.starts_with("auth/")
 }
 
 pub(super) fn checks(

@@ -61,5 +61,5 @@ pub struct NotRestored {
     /// The server could not decrypt something. Any other cause but a panic may be this machine or the
     /// configuration.
     pub is_damaged: bool,
-    pub why: String,
+    pub reason: String,
 }

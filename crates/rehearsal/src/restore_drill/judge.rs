@@ -102,16 +102,18 @@ fn file_whole(plan: &RestoreDrill) -> RestoreCheck {
     let name = file_name(&backups.newest.path);
     let (verdict, mut text) = match (&backups.condition, &backups.previous) {
         (Condition::Whole(_), _) => (Verdict::Pass, format!("{name} is whole, and its checksums are valid.")),
-        (Condition::Broken { why }, Some((whole, _))) => {
+        (Condition::Broken { why: reason }, Some((whole, _))) => {
             let age = time(plan.began_at.duration_since(whole.taken_at).as_millis_f64().max(0.0));
             let whole = whole.path.display();
             let text = format!(
-                "The newest snapshot, {name}, cannot be restored: {why}. The newest whole one is {whole}, \
+                "The newest snapshot, {name}, cannot be restored: {reason}. The newest whole one is {whole}, \
                  which is {age} old; pass it as --snapshot to test it."
             );
             (Verdict::Fail, text)
         }
-        (Condition::Broken { why }, None) => (Verdict::Fail, format!("{name} cannot be restored: {why}.")),
+        (Condition::Broken { why: reason }, None) => {
+            (Verdict::Fail, format!("{name} cannot be restored: {reason}."))
+        }
     };
     if let Some(first) = backups.broken.first() {
         let more = match backups.broken.len() - 1 {
@@ -147,12 +149,12 @@ fn restores(plan: &RestoreDrill, facts: &DrillFacts) -> RestoreCheck {
             Verdict::Fail,
             format!(
                 "The snapshot does not restore, because it holds a damaged entry. In the copy, {}.",
-                not.why
+                not.reason
             ),
         ),
         (None, not) => {
-            let why = not.as_ref().map_or("no server was started", |not| not.why.trim_end_matches('.'));
-            match panic_in(why) {
+            let reason = not.as_ref().map_or("no server was started", |not| not.reason.trim_end_matches('.'));
+            match panic_in(reason) {
                 Some(panic) => (
                     Verdict::Fail,
                     format!(
@@ -162,7 +164,7 @@ fn restores(plan: &RestoreDrill, facts: &DrillFacts) -> RestoreCheck {
                 ),
                 None => (
                     Verdict::Inconclusive,
-                    format!("The drill did not get {VOTERS} voters to serve. The cause: {why}."),
+                    format!("The drill did not get {VOTERS} voters to serve. The cause: {reason}."),
                 ),
             }
         }
@@ -198,7 +200,7 @@ fn key_shares(KeyShares { needed, issued, given, wrong, .. }: &KeyShares) -> Res
 
 fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck {
     let all = entries(report.entries);
-    let places = |verdict| {
+    let paths = |verdict| {
         let problems: Vec<_> = report.problems.iter().filter(|problem| problem.verdict == verdict).collect();
         let named =
             problems.iter().take(NAMED_MAX).map(|it| format!("{} in {}", thousands(it.count), it.mount));
@@ -209,25 +211,25 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
     let undecided = format!("{} of {all} could not be checked", thousands(report.undecided));
     let (verdict, text) = if report.unreadable > 0 {
         let count = thousands(report.unreadable);
-        let places = places(Verdict::Fail);
+        let paths = paths(Verdict::Fail);
         let rest = if report.undecided > 0 { format!(" Another {undecided}.") } else { String::new() };
         let text = format!(
-            "{count} of {all} cannot be decrypted: {places}. The checksums are valid, so the node that made \
+            "{count} of {all} cannot be decrypted: {paths}. The checksums are valid, so the node that made \
              the snapshot may have the same damage; take one while another node leads. {keys}{rest}"
         );
         (Verdict::Fail, text)
     } else if report.undecided > 0 && report.problems.is_empty() {
         (Verdict::Inconclusive, format!("{undecided}, because no server served them."))
     } else if report.undecided > 0 {
-        let clock = plan.fixed_clock.as_ref().map(|why| {
+        let clock = plan.fixed_clock.as_ref().map(|reason| {
             format!(
-                " The server deletes what has expired, and this machine cannot set its clock back: {why}."
+                " The server deletes what has expired, and this machine cannot set its clock back: {reason}."
             )
         });
-        let places = places(Verdict::Inconclusive);
+        let paths = paths(Verdict::Inconclusive);
         let clock = clock.unwrap_or_default();
-        let why = &report.problems[0].why;
-        (Verdict::Inconclusive, format!("{undecided}. They are {places}. The first: {why} {keys}{clock}"))
+        let reason = &report.problems[0].reason;
+        (Verdict::Inconclusive, format!("{undecided}. They are {paths}. The first: {reason} {keys}{clock}"))
     } else {
         let text = format!(
             "The server decrypted {} of {all}. The other {} belong to the seal or to earlier leaders, and \
@@ -242,13 +244,13 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
 
 /// Damage first.
 fn problems(facts: &DrillFacts) -> Vec<EntryProblem> {
-    let problems = facts.read.unread.iter().map(|((why, folder), entries)| EntryProblem {
-        verdict: if *why == Unread::Damaged { Verdict::Fail } else { Verdict::Inconclusive },
+    let problems = facts.read.unread.iter().map(|((reason, folder), entries)| EntryProblem {
+        verdict: if *reason == Unread::Damaged { Verdict::Fail } else { Verdict::Inconclusive },
         mount: name_of(folder, &facts.names),
         count: entries.count,
         first_key: entries.first_key.clone(),
         first_position: entries.first_position,
-        why: match why {
+        reason: match reason {
             Unread::Damaged => "The server cannot decrypt it.".to_owned(),
             Unread::Gone => "It is in the snapshot, but the restored server no longer has it.".to_owned(),
             Unread::OwnSeal => {

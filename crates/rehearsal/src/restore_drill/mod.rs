@@ -83,7 +83,7 @@ async fn read_on_one_node(
     progress: &dyn Progress,
 ) -> Result<()> {
     let Sandbox { job, folder, copied } = sandbox;
-    let place = sandbox.place("read")?;
+    let place = sandbox.node_folder("read")?;
     let contents = plan.backups.contents().ok_or("the snapshot is not whole")?;
     let node = SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
     node.allow_raw_access()?;
@@ -120,9 +120,9 @@ async fn names_in(
     progress: &dyn Progress,
 ) -> Result<BTreeMap<String, String>> {
     let Sandbox { job, copied, .. } = sandbox;
-    let place = sandbox.place("previous")?;
+    let folder = sandbox.node_folder("previous")?;
     let SingleNode { cluster, .. } =
-        &SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &place)?;
+        &SingleNode::prepare(copied, job.run.from.program(), &job.run.scenario, &folder)?;
     progress.step("restore the snapshot before, to name the mounts that have vanished", Duration::ZERO);
     let names = refusal::unless_refused(cluster, async {
         let node = &cluster.nodes()[0];
@@ -139,10 +139,10 @@ async fn names_in(
 
 async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Served> {
     let Sandbox { job, copied, .. } = sandbox;
-    let place = sandbox.place("voters")?;
+    let folder = sandbox.node_folder("voters")?;
     let mut scenario = job.run.scenario.clone();
     scenario.blueprint.nodes = VOTERS;
-    let (cluster, _ports) = prepare_nodes(copied, job.run.from.program(), None, &scenario, &place)?;
+    let (cluster, _ports) = prepare_nodes(copied, job.run.from.program(), None, &scenario, &folder)?;
     let steps = Steps::new(progress);
     progress.step(&format!("restore it again, into {VOTERS} voters, and time that"), Duration::ZERO);
     let took = refusal::unless_refused(&cluster, async {

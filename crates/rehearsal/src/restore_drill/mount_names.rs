@@ -34,13 +34,13 @@ pub(super) fn name_of(folder: &str, names: &BTreeMap<String, String>) -> String 
     if let Some(name) = names.get(folder) {
         return name.clone();
     }
-    let (namespace, own) = split_namespace(folder);
-    let what = match own {
+    let (namespace, relative) = split_namespace(folder);
+    let what = match relative {
         "core/" => "the server's own data",
         "sys/token/" => "tokens",
         "sys/expire/" => "leases",
         "sys/policy/" => "policies",
-        _ => own,
+        _ => relative,
     };
     match names.get(namespace).map_or(namespace, String::as_str) {
         "" => what.to_owned(),

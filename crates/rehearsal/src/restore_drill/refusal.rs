@@ -35,15 +35,15 @@ const FAILURES_MAX: usize = 3;
 const ID_CHARS_MIN: usize = 20;
 
 pub(super) fn tells_of_damage(error: &str) -> bool {
-    OF_DAMAGE.iter().any(|words| error.contains(words))
+    OF_DAMAGE.iter().any(|phrase| error.contains(phrase))
 }
 
 pub(crate) fn gives_up(error: &str) -> bool {
-    GIVES_UP.iter().any(|words| error.contains(words))
+    GIVES_UP.iter().any(|phrase| error.contains(phrase))
 }
 
 pub(crate) fn trouble_of_machine(log: &str) -> Option<&'static str> {
-    OF_THE_MACHINE.into_iter().find(|words| log.contains(words))
+    OF_THE_MACHINE.into_iter().find(|phrase| log.contains(phrase))
 }
 
 /// The message of the panic with which a node has ended.
@@ -86,7 +86,7 @@ fn refusal_in(log: &str) -> Option<String> {
     let mut damage = None;
     let mut failures = 0;
     for line in log.lines().filter(|line| !line.contains("context canceled")) {
-        let Some(start) = GIVES_UP.iter().find_map(|words| line.find(words)) else {
+        let Some(start) = GIVES_UP.iter().find_map(|phrase| line.find(phrase)) else {
             if line.contains("post-unseal setup") {
                 damage = None;
             } else if tells_of_damage(line) {
@@ -111,7 +111,7 @@ pub(crate) fn classify(error: &str) -> NotRestored {
         if word.len() - end.len() < ID_CHARS_MIN { word.to_owned() } else { format!("…{end}") }
     });
     let is_damaged = tells_of_damage(error) && gives_up(error);
-    NotRestored { is_damaged, why: words.collect() }
+    NotRestored { is_damaged, reason: words.collect() }
 }
 
 #[cfg(test)]
@@ -151,8 +151,8 @@ mod tests {
     fn a_reason_names_no_lease() {
         let lease =
             "error restoring leases: auth/approle/login/h0123456789abcdef0123: message authentication failed";
-        let why = "error restoring leases: auth/approle/login/…: message authentication failed".to_owned();
-        assert_eq!(classify(lease), NotRestored { is_damaged: true, why });
+        let reason = "error restoring leases: auth/approle/login/…: message authentication failed".to_owned();
+        assert_eq!(classify(lease), NotRestored { is_damaged: true, reason });
         assert!(!classify("n1 ended with exit code 1").is_damaged);
     }
 }

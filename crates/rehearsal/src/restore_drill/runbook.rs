@@ -32,10 +32,10 @@ pub fn runbook(report: &RestoreReport, facts: &DrillFacts) -> Option<String> {
             needed(shares)
         },
     );
-    for (number, PlanStep { title, text: words, commands, check, otherwise, .. }) in
+    for (number, PlanStep { title, text: step_text, commands, check, otherwise, .. }) in
         (1..).zip(steps(product, shares))
     {
-        text += &format!("\n{number}. {title}. {words}\n\n");
+        text += &format!("\n{number}. {title}. {step_text}\n\n");
         text.extend(commands.iter().map(|command| format!("       {}\n", command.line)));
         text += &format!("\n   **Go on when** {check}. **If not:** {otherwise}\n");
     }
@@ -139,11 +139,11 @@ mod tests {
     fn no_node_starts_with_the_retry_join_of_the_old_cluster() {
         let steps = steps(Product::Vault, &KeyShares::default());
         assert!(steps[0].text.starts_with("Remove every `retry_join`"));
-        let words = &steps
+        let step_text = &steps
             .iter()
             .find(|step| step.commands.iter().any(|it| it.line.contains("raft join")))
             .unwrap()
             .text;
-        assert!(words.contains("without `retry_join`"), "{words}");
+        assert!(step_text.contains("without `retry_join`"), "{step_text}");
     }
 }

@@ -64,8 +64,8 @@ fn judged(change: impl FnOnce(&mut RestoreDrill, &mut DrillFacts)) -> RestoreRep
 }
 
 #[track_caller]
-fn assert_finding(report: &RestoreReport, verdict: Verdict, words: &str) {
-    assert!(report.verdict == verdict && report.findings[0].contains(words), "{:?}", report.checks);
+fn assert_finding(report: &RestoreReport, verdict: Verdict, expected: &str) {
+    assert!(report.verdict == verdict && report.findings[0].contains(expected), "{:?}", report.checks);
 }
 
 fn with_unread(reason: Unread) -> RestoreReport {
@@ -124,7 +124,7 @@ fn a_broken_newest_file_fails_and_names_the_whole_one() {
 #[test]
 fn a_restore_that_fails_is_the_snapshots_fault_only_with_damage() {
     for (is_damaged, verdict) in [(true, Fail), (false, Inconclusive)] {
-        let not_restored = Some(NotRestored { is_damaged, why: "the reason".into() });
+        let not_restored = Some(NotRestored { is_damaged, reason: "the reason".into() });
         let report = judged(|_, facts| *facts = DrillFacts { not_restored, ..DrillFacts::default() });
         assert_finding(&report, verdict, "the reason");
         assert_eq!(report.undecided, 100);

@@ -78,7 +78,7 @@ impl Sandbox {
     }
 
     /// A folder for further nodes. Their logs stay private, because they name leases.
-    pub(crate) fn place(&self, name: &str) -> Result<RunFolder> {
+    pub(crate) fn node_folder(&self, name: &str) -> Result<RunFolder> {
         Ok(RunFolder::make(self.folder.private().join(SIDES).join(name))?)
     }
 

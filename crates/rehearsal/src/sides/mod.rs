@@ -144,13 +144,13 @@ impl<'s> Side<'s> {
     fn prepare(
         sandbox: &Sandbox,
         server: &'s Installed,
-        place: &RunFolder,
+        folder: &RunFolder,
         name: &'static str,
     ) -> Result<Self, Aborted> {
         let mut scenario = sandbox.job.run.scenario.clone();
         let rollout = scenario.deployment.rehearsal.take().filter(|_| name == AFTER).unwrap_or_default();
         scenario.deployment.config = rollout.config.or(scenario.deployment.config);
-        let node = SingleNode::prepare(&sandbox.copied, server.program(), &scenario, place).map_err(ours)?;
+        let node = SingleNode::prepare(&sandbox.copied, server.program(), &scenario, folder).map_err(ours)?;
         if let Some(plugins) = &scenario.deployment.next_plugins
             && name == AFTER
         {
@@ -199,8 +199,8 @@ impl<'s> Sides<'s> {
         first.stop().await?;
         // Their logs stay private, because they can quote the requests of an audit log.
         let side = |server, name| {
-            let place = sandbox.place(name).map_err(ours)?;
-            let side = Side::prepare(sandbox, server, &place, name)?;
+            let folder = sandbox.node_folder(name).map_err(ours)?;
+            let side = Side::prepare(sandbox, server, &folder, name)?;
             let config = side.node.store.data.with_file_name(node_config::FILE);
             let written =
                 fs::read_to_string(&config).and_then(|text| fs::write(&config, for_comparison(&text)));

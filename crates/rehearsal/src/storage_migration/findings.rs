@@ -36,14 +36,14 @@ pub(super) fn blame_exit(error: Error, exit: &UnexpectedExit) -> Error {
 /// Why a step did not work. It is a failure only if the server has said so itself.
 pub(super) struct Setback {
     pub verdict: Verdict,
-    pub why: String,
+    pub reason: String,
 }
 
 impl Setback {
-    fn new(is_the_servers: bool, why: &str) -> Self {
-        let fails = is_the_servers && trouble_of_machine(why).is_none();
-        let why = classify(why.trim_end_matches('.')).why;
-        Self { verdict: if fails { Verdict::Fail } else { Verdict::Inconclusive }, why }
+    fn new(is_the_servers: bool, reason: &str) -> Self {
+        let fails = is_the_servers && trouble_of_machine(reason).is_none();
+        let reason = classify(reason.trim_end_matches('.')).reason;
+        Self { verdict: if fails { Verdict::Fail } else { Verdict::Inconclusive }, reason }
     }
 
     pub fn of(error: &Error) -> Self {

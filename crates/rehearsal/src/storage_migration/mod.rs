@@ -36,20 +36,20 @@ pub async fn rehearse_migration(
     progress: &dyn Progress,
 ) -> Result<MigrationReport> {
     let job = &sandbox.job;
-    let place = sandbox.folder.private().join(SIDES);
+    let folder = sandbox.folder.private().join(SIDES);
     let mut store = OldStore::read(Path::new(OLD_STORE)).context("cannot read the store in the sandbox")?;
     if let Some(rewrapped) = &job.rewrapped {
         rewrapped.apply(&mut store.entries)?;
     }
-    let node = MigratedNode::prepare(sandbox, &place.join("node"), progress)?;
-    let storage = OldStorage::fill(&store, job, plan, &place.join("control"), progress).await?;
+    let node = MigratedNode::prepare(sandbox, &folder.join("node"), progress)?;
+    let storage = OldStorage::fill(&store, job, plan, &folder.join("control"), progress).await?;
     let (control, stop_took) = node.control(&storage).await.map_err(|error| match error.find() {
         Some(BootstrapError::WrongKeys(_)) => error,
         _ => format!(
             "nothing was migrated, because {} does not serve the old storage: {}. --from must name the \
              server that runs on it now",
             node.server(UpgradeSide::From),
-            Setback::of(&error).why
+            Setback::of(&error).reason
         )
         .into(),
     })?;
@@ -70,11 +70,11 @@ pub async fn rehearse_migration(
         downtime_ms: None,
         steps: vec![step("stop the server", stop_took)],
     };
-    let storage = OldStorage::fill(&store, job, plan, &place.join("source"), progress).await?;
+    let storage = OldStorage::fill(&store, job, plan, &folder.join("source"), progress).await?;
     match node.migrate(&storage).await {
         Ok(took) => report.steps.push(step("operator migrate", took)),
-        Err(Setback { verdict, why }) => {
-            let text = format!("`operator migrate` did not finish. The cause: {why}.");
+        Err(Setback { verdict, reason }) => {
+            let text = format!("`operator migrate` did not finish. The cause: {reason}.");
             report.checks.push(check("entries-arrive", verdict, text));
             return Ok(conclude(report));
         }
@@ -119,12 +119,12 @@ async fn start_twice(node: &MigratedNode<'_>, side: UpgradeSide, control: &Inven
                 starts.checks.push(check(&name, verdict, format!("The {start} takes {took}, {content}")));
             }
             Err(error) => {
-                let Setback { verdict, why } = Setback::of(&error);
+                let Setback { verdict, reason } = Setback::of(&error);
                 let outcome = if verdict == Verdict::Fail { "fails" } else { "could not be judged" };
                 starts.checks.push(check(
                     &name,
                     verdict,
-                    format!("The {start} {outcome}. The cause: {why}."),
+                    format!("The {start} {outcome}. The cause: {reason}."),
                 ));
                 break;
             }
@@ -141,8 +141,8 @@ async fn without_the_old_version(
 ) -> String {
     let from = node.server(UpgradeSide::From);
     let to = node.server(UpgradeSide::To);
-    if let Err(Setback { why, .. }) = node.migrate(storage).await {
-        return format!("{to} was not tried, because a second migration did not finish: {why}.");
+    if let Err(Setback { reason, .. }) = node.migrate(storage).await {
+        return format!("{to} was not tried, because a second migration did not finish: {reason}.");
     }
     let checks = start_twice(node, UpgradeSide::To, control).await.checks;
     match checks.iter().find(|check| check.verdict != Verdict::Pass) {

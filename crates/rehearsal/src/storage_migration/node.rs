@@ -56,13 +56,13 @@ pub(super) struct Served {
 }
 
 impl<'m> MigratedNode<'m> {
-    pub fn prepare(sandbox: &'m Sandbox, place: &Path, progress: &'m dyn Progress) -> Result<Self> {
+    pub fn prepare(sandbox: &'m Sandbox, folder: &Path, progress: &'m dyn Progress) -> Result<Self> {
         let run = &sandbox.job.run;
-        let place = RunFolder::make(place)?;
+        let folder = RunFolder::make(folder)?;
         let mut scenario = run.scenario.clone();
         scenario.blueprint.nodes = 1;
         let to = run.to.as_ref().map(|to| to.binary.as_path());
-        let (cluster, _ports) = prepare_nodes(&sandbox.copied, run.from.program(), to, &scenario, &place)?;
+        let (cluster, _ports) = prepare_nodes(&sandbox.copied, run.from.program(), to, &scenario, &folder)?;
         let store = cluster.store(&cluster.nodes()[0].id).ok_or("the node has no store")?;
         let config = fs::read_to_string(store.data.with_file_name(node_config::FILE))?;
         let stanza =

@@ -47,8 +47,8 @@ fn only_the_servers_own_end_is_a_failure() {
         assert_eq!(verdict(2, how, "fatal error: out of memory"), Inconclusive);
         assert_eq!(verdict(128 + 9, how, ""), Inconclusive);
     }
-    let Setback { verdict, why } =
+    let Setback { verdict, reason } =
         Setback::of_command("Error migrating: too large for key logical/a/pay roll");
-    assert!(verdict == Fail && why.contains("too large") && !why.contains("roll"), "{why}");
+    assert!(verdict == Fail && reason.contains("too large") && !reason.contains("roll"), "{reason}");
     assert_eq!(Setback::of_command("Error migrating: no space left on device").verdict, Inconclusive);
 }

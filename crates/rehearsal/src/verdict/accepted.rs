@@ -57,7 +57,10 @@ impl<'a> Acceptances<'a> {
             let Accepted::Change { path } = accepted else { return false };
             // A path alone does not say which of two things at that path is meant.
             !edit.is_compound
-                && in_store(&edit.path).iter().chain([&edit.path]).any(|own| fits_glob(path, own))
+                && in_store(&edit.path)
+                    .iter()
+                    .chain([&edit.path])
+                    .any(|edited_path| fits_glob(path, edited_path))
                 || path
                     .strip_prefix(&edit.path)
                     .is_some_and(|rest| rest == fingerprint(edit) || rest == earlier_fingerprint(edit))

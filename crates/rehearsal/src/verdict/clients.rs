@@ -7,7 +7,7 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
     Accepted, ClientFacts, ClientName, ClientReport, Consequence, CopyFinding, Difference, DifferenceRow,
-    Effect, ImpactKind, ResponseSeen, RoleName, Verdict, counted, lifetime_words, thousands,
+    Effect, ImpactKind, ResponseSeen, RoleName, Verdict, counted, describe_lifetime, thousands,
 };
 
 /// The report says how many more there are, and always names all clients.
@@ -45,7 +45,7 @@ pub(super) fn client(name: &ClientName, shown: &dyn Fn(&str) -> String) -> Strin
             format!(
                 "{} until its next login, for up to {} without renewal",
                 client(to, shown),
-                lifetime_words(*ttl_s)
+                describe_lifetime(*ttl_s)
             )
         }
         ClientName::Operator => "any client with the right".to_owned(),
@@ -133,9 +133,9 @@ pub(super) fn judge<'f>(
     }
     let mut causes = causes(&rest);
     // Losses never crowd a gain out.
-    let mut places = 0..;
+    let mut indices = 0..;
     let all_causes = causes.len();
-    causes.retain(|cause| cause[0].effect == Effect::Gained || places.next() < Some(CAUSES_MAX));
+    causes.retain(|cause| cause[0].effect == Effect::Gained || indices.next() < Some(CAUSES_MAX));
     causes.iter().for_each(|cause| add_finding(cause, names, found));
     if all_causes > causes.len() {
         let what =
@@ -209,25 +209,25 @@ fn is_of_default(difference: &Difference) -> bool {
 
 /// The differences that one policy, role or key is behind, the most telling first. `sorted` is in that order.
 fn causes<'d>(sorted: &[&'d Difference]) -> Vec<Vec<&'d Difference>> {
-    let mut places: BTreeMap<(Effect, &String), usize> = BTreeMap::new();
+    let mut indices: BTreeMap<(Effect, &String), usize> = BTreeMap::new();
     // A client whose token fails as a whole fails under the policy `default` too. That is no cause of its
     // own.
     let mut of_client: BTreeMap<(&ClientName, Effect), usize> = BTreeMap::new();
     let is_general =
         |found: &Difference| is_of_default(found) || found.path.ends_with("auth/token/renew-self");
-    let (general, own): (Vec<&Difference>, Vec<&Difference>) =
+    let (general, specific): (Vec<&Difference>, Vec<&Difference>) =
         sorted.iter().partition(|found| is_general(found));
     let mut causes: Vec<Vec<&Difference>> = Vec::new();
-    for difference in own.into_iter().chain(general) {
+    for difference in specific.into_iter().chain(general) {
         let Difference { client, effect, rule, path, .. } = difference;
         let joined = if is_general(difference) { of_client.get(&(client, *effect)).copied() } else { None };
         let behind = rule.as_ref().map_or(path, |rule| &rule.policy);
-        let place = joined.unwrap_or_else(|| *places.entry((*effect, behind)).or_insert(causes.len()));
-        if place == causes.len() {
+        let index = joined.unwrap_or_else(|| *indices.entry((*effect, behind)).or_insert(causes.len()));
+        if index == causes.len() {
             causes.push(Vec::new());
         }
-        causes[place].push(difference);
-        of_client.entry((client, *effect)).or_insert(place);
+        causes[index].push(difference);
+        of_client.entry((client, *effect)).or_insert(index);
     }
     causes.sort_by_cached_key(|cause| {
         (Reverse(cause.iter().map(|difference| difference.times).sum::<u64>()), cause[0].effect)

@@ -25,7 +25,7 @@ pub(super) fn things_used(
     let is_used = |row: &ThingRow| {
         row.after == Seen::Works && used.iter().any(|(kind, path)| (*kind, path) == (row.kind, &row.path))
     };
-    (0..rows.len()).filter(|place| is_used(&rows[*place])).collect()
+    (0..rows.len()).filter(|index| is_used(&rows[*index])).collect()
 }
 
 pub(super) fn judge(
@@ -40,10 +40,10 @@ pub(super) fn judge(
     let mut add = |what: &str, used_by: Vec<String>, reason: &str, advice: &str| {
         untested.push(NotTested { used_by, ..not_tested(what, reason, advice) });
     };
-    let loaded = report.things.iter().enumerate().filter(|(place, row)| {
+    let loaded = report.things.iter().enumerate().filter(|(index, row)| {
         row.after == Seen::Works
             && matches!(row.kind, ResourceKind::Mount | ResourceKind::Auth)
-            && !clients.things_used.contains(place)
+            && !clients.things_used.contains(index)
     });
     let is_named = |row: &ThingRow| row.kind == ResourceKind::Auth && !names.are_hidden();
     let loaded: Vec<String> =
@@ -61,7 +61,7 @@ pub(super) fn judge(
             !matches!(gap, Gap::NotRead | Gap::SealedNamespace) || !accepted.may_be_gone(path, None)
         });
         let concerned: Vec<String> = concerned.map(|name| names.path(name)).collect();
-        let (decides, what, advice) = words(*gap);
+        let (decides, what, advice) = wording(*gap);
         match decides {
             _ if concerned.is_empty() => {}
             true => found.add(Inconclusive, format!("{what}: {}.", listed(&concerned)), advice),
@@ -83,7 +83,7 @@ pub(super) fn judge(
 const OWN_SCRIPT: &str = "Use them in a script of your own with --check, or on a test cluster.";
 
 /// Whether the gap rules out a GO, what it concerns, and what to do.
-fn words(gap: Gap) -> (bool, &'static str, &'static str) {
+fn wording(gap: Gap) -> (bool, &'static str, &'static str) {
     const AGAIN: &str = "Rehearse again on a quiet machine.";
     match gap {
         Gap::NotRead => (

@@ -40,7 +40,7 @@ pub(super) fn judge(
 ) -> Option<ChangeReport> {
     let change = facts.change.as_ref()?;
     let unused = unused_edits(facts);
-    let log_doubt = log_doubt(facts, change.logged_days, taken_at);
+    let log_doubt = log_uncertainty(facts, change.logged_days, taken_at);
     let unknown = Impact::new(Undecided, "Vaultquake cannot tell whom that concerns");
     let mut of_edit = vec![(Vec::new(), false, false); change.edits.len()];
     open.iter().for_each(|found| found.cause.iter().for_each(|at| of_edit[*at].0.push(*found)));
@@ -106,10 +106,10 @@ pub(super) fn judge(
 }
 
 /// Why the silence of the logs does not show that something is unused.
-fn log_doubt(facts: &ClientFacts, days: u64, taken_at: Timestamp) -> Option<Impact> {
+fn log_uncertainty(facts: &ClientFacts, days: u64, taken_at: Timestamp) -> Option<Impact> {
     let log = facts.log.clone().unwrap_or_default();
     let ends: Option<Timestamp> = log.last.and_then(|last| last.parse().ok());
-    let doubt = if days < MONTH_DAYS {
+    let uncertainty = if days < MONTH_DAYS {
         format!(
             "That counts with {MONTH_DAYS} days of log, and this one covers {}",
             counted(days, "whole day")
@@ -121,7 +121,7 @@ fn log_doubt(facts: &ClientFacts, days: u64, taken_at: Timestamp) -> Option<Impa
     } else {
         return None;
     };
-    Some(Impact::new(Undecided, doubt))
+    Some(Impact::new(Undecided, uncertainty))
 }
 
 impl<'g> Grounds<'g> {
@@ -131,11 +131,12 @@ impl<'g> Grounds<'g> {
             differences: open.iter().copied().filter(|found| Some(found.effect) == effect).collect(),
             impacts: impacts.iter().copied().filter(|impact| kinds.contains(&impact.kind)).collect(),
         };
-        let doubt = if impacts.iter().any(|impact| impact.kind == Undecided) { Undecided } else { MayGain };
+        let uncertainty =
+            if impacts.iter().any(|impact| impact.kind == Undecided) { Undecided } else { MayGain };
         let mut all = vec![
             of(Lost, Some(Effect::Lost), &[Lost]),
             of(Gained, Some(Effect::Gained), &[Gained]),
-            of(doubt, None, &[Undecided, MayGain, Unused]),
+            of(uncertainty, None, &[Undecided, MayGain, Unused]),
         ];
         all.retain(|grounds| !grounds.differences.is_empty() || !grounds.impacts.is_empty());
         all

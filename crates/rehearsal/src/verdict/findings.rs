@@ -313,8 +313,8 @@ fn steps(facts: &CopyFacts, report: &UpgradeReport, found: &mut Findings) {
             let what = format!("The rehearsal ended before {node} was back on {}.", step.to);
             found.add(Inconclusive, what, "Rehearse again.");
         } else if step.back_ms.is_none() {
-            let words = step.last_words.first().map(|words| format!(" Its last words: {words}"));
-            let what = format!("{node} did not come back on {}.{}", step.to, words.unwrap_or_default());
+            let last_line = step.last_words.first().map(|line| format!(" Its last words: {line}"));
+            let what = format!("{node} did not come back on {}.{}", step.to, last_line.unwrap_or_default());
             found.add(Fail, what, "Do not upgrade before this is explained.");
         } else if let Some(ms) = step.active_ms.filter(|ms| *ms > LONG_MS) {
             let what = format!("When {node} was upgraded, no node was active for {:.0} s.", ms / 1e3);
@@ -376,7 +376,7 @@ fn unknown_errors(report: &UpgradeReport, found: &mut Findings) {
     let unknown = report.logs.iter().filter(|row| row.effect.is_none() && row.level > LogLevel::Warning);
     let (repeated, others): (Vec<_>, Vec<_>) = unknown.partition(|row| {
         row.times >= REPEATED_MIN
-            && !OF_A_FAILOVER.iter().any(|words| row.message.to_lowercase().contains(words))
+            && !OF_A_FAILOVER.iter().any(|phrase| row.message.to_lowercase().contains(phrase))
     });
     for row in repeated {
         // Ids and addresses differ from run to run.

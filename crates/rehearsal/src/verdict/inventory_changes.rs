@@ -167,8 +167,8 @@ pub(super) fn lost(old: &Inventory, new: &Inventory, names: &Names) -> BTreeMap<
             _ if resource.is_broken() => continue,
             (
                 ResourceKind::Policy | ResourceKind::Role | ResourceKind::Key | ResourceKind::Quota,
-                Some(Resource { state: ThingState::Stuck { why }, .. }),
-            ) => Loss::Unreadable(names.text(why)),
+                Some(Resource { state: ThingState::Stuck { why: reason }, .. }),
+            ) => Loss::Unreadable(names.text(reason)),
             (ResourceKind::Policy | ResourceKind::Role | ResourceKind::Key | ResourceKind::Quota, None) => {
                 Loss::Gone(resource.kind)
             }

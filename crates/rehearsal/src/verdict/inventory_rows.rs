@@ -54,7 +54,7 @@ fn reason(facts: &CopyFacts, resource: &Resource, names: &Names) -> (String, Str
     let message = match &resource.state {
         ThingState::Works => String::new(),
         ThingState::WithoutPlugin => return missing(resource, &facts.from, &facts.to),
-        ThingState::Stuck { why } | ThingState::Unknown { why } => why.clone(),
+        ThingState::Stuck { why: reason } | ThingState::Unknown { why: reason } => reason.clone(),
     };
     match logged(facts, resource) {
         Some(cause) => (cause.means.clone(), cause.advice.clone()),
@@ -74,31 +74,31 @@ fn logged<'f>(facts: &'f CopyFacts, resource: &Resource) -> Option<&'f KnownCaus
 }
 
 fn row(facts: &CopyFacts, resource: &Resource, before: Seen, after: Seen, names: &Names) -> ThingRow {
-    let (verdict, (why, advice)) = match (before, after) {
+    let (verdict, (reason, advice)) = match (before, after) {
         (Seen::Missing | Seen::Works, Seen::Works) => (Verdict::Pass, Default::default()),
         // Vault makes this mount by itself, and nothing of an operator is in it.
         _ if resource.path == "agent-registry" => {
-            let why = "Vault creates this mount by itself, and OpenBao does not have it.";
-            (Verdict::Pass, (why.to_owned(), "Disable it after the move.".to_owned()))
+            let reason = "Vault creates this mount by itself, and OpenBao does not have it.";
+            (Verdict::Pass, (reason.to_owned(), "Disable it after the move.".to_owned()))
         }
         (Seen::Works, Seen::Missing) => {
-            let why = format!("The new version no longer lists this {}.", resource.kind.words());
-            (Verdict::Fail, (why, "Find out what removed it before you upgrade.".to_owned()))
+            let reason = format!("The new version no longer lists this {}.", resource.kind.words());
+            (Verdict::Fail, (reason, "Find out what removed it before you upgrade.".to_owned()))
         }
         (Seen::Works, Seen::Stuck) => (Verdict::Fail, reason(facts, resource, names)),
         (_, Seen::Unknown) | (Seen::Unknown, _) => {
-            let (why, _) = reason(facts, resource, names);
-            (Verdict::Inconclusive, (format!("It could not be asked. {why}"), String::new()))
+            let (reason, _) = reason(facts, resource, names);
+            (Verdict::Inconclusive, (format!("It could not be asked. {reason}"), String::new()))
         }
         // It never worked in the sandbox, so the upgrade was not tested on it.
         (Seen::Stuck | Seen::Missing, _) => {
-            let (mut why, _) = reason(facts, resource, names);
+            let (mut reason, _) = reason(facts, resource, names);
             if before == Seen::Stuck {
-                why += " It did not work before the upgrade either.";
+                reason += " It did not work before the upgrade either.";
             }
             let advice = "If it works in production, give the sandbox what it needs. `--plugins` takes \
                           today's plugins, and `--to-plugins` the new ones.";
-            (Verdict::Inconclusive, (why, advice.to_owned()))
+            (Verdict::Inconclusive, (reason, advice.to_owned()))
         }
     };
     ThingRow {
@@ -108,7 +108,7 @@ fn row(facts: &CopyFacts, resource: &Resource, before: Seen, after: Seen, names:
         before,
         after,
         verdict,
-        why: why.trim_end().to_owned(),
+        why: reason.trim_end().to_owned(),
         advice,
     }
 }

@@ -20,8 +20,8 @@ pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names
         RollbackResult::NotTried => {
             unknown("Not tried. Take a snapshot right before the upgrade and treat it as the only way back.")
         }
-        RollbackResult::Refused { why } => {
-            closed(&format!("The old version does not open the store any more: {}. ", names.text(why)))
+        RollbackResult::Refused { why: reason } => {
+            closed(&format!("The old version does not open the store any more: {}. ", names.text(reason)))
         }
         RollbackResult::Opened { inventory: None } => {
             unknown("The old version opens the store, but nobody looked whether everything is still there.")

@@ -79,10 +79,10 @@ const OWN_CONFIG: &str = "Your configuration files and certificates";
 /// For a copy that started with the user's configuration: only what was changed in it is untested.
 pub(super) fn of_config(untested: &mut Vec<NotTested>, changes: &[ConfigChange]) {
     untested.retain(|part| part.what != OWN_CONFIG);
-    untested.extend(changes.iter().map(|ConfigChange { kind, option, why }| {
+    untested.extend(changes.iter().map(|ConfigChange { kind, option, why: reason }| {
         not_tested(
             &format!("Of your configuration: {option}"),
-            &format!("This was {kind}, because {why}."),
+            &format!("This was {kind}, because {reason}."),
             "",
         )
     }));
@@ -131,8 +131,8 @@ pub(super) fn untested(
     if rehearsed != Rehearsed::Upgrade {
         return untested;
     }
-    let why = "The sandbox starts the servers with a configuration of its own.";
-    untested.push(not_tested(OWN_CONFIG, why, "Pass your configuration with --config."));
+    let reason = "The sandbox starts the servers with a configuration of its own.";
+    untested.push(not_tested(OWN_CONFIG, reason, "Pass your configuration with --config."));
     if facts.load.is_none() {
         untested.push(not_tested(
             "Requests during the upgrade",
@@ -142,12 +142,12 @@ pub(super) fn untested(
     }
     let unasked: u64 = old.iter().flat_map(|old| &old.not_asked).map(|left| left.count).sum();
     if unasked > 0 {
-        let why = "They would change something, contain secrets, or their answers always differ.";
-        untested.push(not_tested(&format!("{unasked} questions to the server"), why, ""));
+        let reason = "They would change something, contain secrets, or their answers always differ.";
+        untested.push(not_tested(&format!("{unasked} questions to the server"), reason, ""));
     }
     untested
 }
 
-pub(super) fn not_tested(what: &str, why: &str, advice: &str) -> NotTested {
-    NotTested { what: what.into(), used_by: Vec::new(), why: why.into(), advice: advice.into() }
+pub(super) fn not_tested(what: &str, reason: &str, advice: &str) -> NotTested {
+    NotTested { what: what.into(), used_by: Vec::new(), why: reason.into(), advice: advice.into() }
 }

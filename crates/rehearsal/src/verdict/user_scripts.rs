@@ -14,15 +14,15 @@ pub(super) fn judge(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names, fou
         );
     }
     match &seen.not_compared {
-        Some(Aborted { by: Cause::Server, why, .. }) => {
+        Some(Aborted { by: Cause::Server, why: reason, .. }) => {
             found.add(
                 Fail,
-                format!("The server failed afterwards: {}.", names.text(why)),
+                format!("The server failed afterwards: {}.", names.text(reason)),
                 "Do not go on before this is explained.",
             );
         }
-        Some(Aborted { why, .. }) => {
-            let what = format!("The responses to the clients were not compared: {}.", names.text(why));
+        Some(Aborted { why: reason, .. }) => {
+            let what = format!("The responses to the clients were not compared: {}.", names.text(reason));
             found.add(Inconclusive, what, "Remove the reason and rehearse again.");
         }
         None if seen.clients.is_none() && facts.broken_off.is_none() && !seen.lacks_snapshot => {

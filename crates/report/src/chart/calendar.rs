@@ -36,16 +36,16 @@ pub fn calendar(scope: &CalendarScope, entries: &[&CalendarEntry], size: Size) -
         }
     }
 
-    for (place, entry) in entries.iter().enumerate() {
+    for (index, entry) in entries.iter().enumerate() {
         let ending = &entry.ending;
         let end = x((entry.date - today).get_days());
-        let y = TOP + row * (place + 1) as f64 - 10.0;
-        let (ink, doubt) = match entry.verdict {
+        let y = TOP + row * (index + 1) as f64 - 10.0;
+        let (ink, uncertainty) = match entry.verdict {
             Verdict::Fail => (ColourRole::Fail, ""),
             _ => (ColourRole::Inconclusive, "undecided · "),
         };
         let name = ending.clients.first().filter(|_| ending.clients.len() == 1).unwrap_or(&ending.path);
-        let text = format!("{} · {doubt}{} · {name}", entry.date, ending.kind.noun());
+        let text = format!("{} · {uncertainty}{} · {name}", entry.date, ending.kind.noun());
         let label = Label::new(Anchor::Start, ColourRole::Text).halo();
         svg.text(
             MARGIN,

@@ -22,7 +22,7 @@ pub fn legend(svg: &mut Svg) -> [Entry; 5] {
         (Style::fill(ColourRole::Pass), "renewed"),
         (Style::fill(ColourRole::Fail), "renewal failed"),
     ]
-    .map(|(look, words)| Entry { look, words })
+    .map(|(look, caption)| Entry { look, words: caption })
 }
 
 pub fn draw(svg: &mut Svg, top: f64, x: &Linear, lane: &CredentialLane) {

@@ -17,7 +17,7 @@ const FAR: f64 = 6.0;
 
 /// A step of the failover: its name, and its time in milliseconds after the fault.
 struct Step {
-    words: &'static str,
+    caption: &'static str,
     short: &'static str,
     ms: f64,
     ink: ColourRole,
@@ -32,7 +32,7 @@ pub fn anatomy(failover: &Failover, index: usize, size: Size) -> Option<String> 
     }
     let beyond_ms = redundant_beyond_ms(failover);
     if beyond_ms.is_some() {
-        steps.retain(|step| step.words != REDUNDANT);
+        steps.retain(|step| step.caption != REDUNDANT);
         end_ms = steps.iter().map(|step| step.ms).fold(0.0, f64::max) * 1.6;
     }
     let width = size.width();
@@ -40,7 +40,7 @@ pub fn anatomy(failover: &Failover, index: usize, size: Size) -> Option<String> 
     let title = format!("Failover after {}", failover.fault);
     let words: Vec<String> = steps
         .iter()
-        .map(|step| format!("{} {}", size.pick(step.words, step.short), number_format::elapsed(step.ms)))
+        .map(|step| format!("{} {}", size.pick(step.caption, step.short), number_format::elapsed(step.ms)))
         .collect();
     let description = format!("From the fault: {}.", words.join(", "));
     let mut svg =
@@ -83,8 +83,8 @@ fn steps(failover: &Failover) -> Vec<Step> {
         (REDUNDANT, "all healthy", phases.redundant, ColourRole::Active),
     ]
     .into_iter()
-    .filter_map(|(words, short, ms, ink)| {
-        ms.filter(|ms| ms.is_finite()).map(|ms| Step { words, short, ms: ms.max(0.0), ink })
+    .filter_map(|(caption, short, ms, ink)| {
+        ms.filter(|ms| ms.is_finite()).map(|ms| Step { caption, short, ms: ms.max(0.0), ink })
     })
     .collect();
     steps.sort_by(|a, b| a.ms.total_cmp(&b.ms));
@@ -119,25 +119,25 @@ fn segments(svg: &mut Svg, failover: &Failover, x: &Linear, end_ms: f64, beyond_
         (phases.active, taking_over.0, taking_over.1),
         (phases.first_write, Style::fill(ColourRole::Ok), "to first write"),
     ];
-    for (to_ms, look, words) in cuts {
+    for (to_ms, look, caption) in cuts {
         if let Some(to_ms) = to_ms.filter(|to_ms| *to_ms > from_ms) {
-            let words = format!("{words}, {}", number_format::duration(to_ms - from_ms));
-            parts.push((from_ms, to_ms, look, words, on(ColourRole::Surface).bold()));
+            let caption = format!("{caption}, {}", number_format::duration(to_ms - from_ms));
+            parts.push((from_ms, to_ms, look, caption, on(ColourRole::Surface).bold()));
             from_ms = to_ms;
         }
     }
     let without_redundancy = Style::fill(ColourRole::Standby);
     match (phases.first_write, phases.redundant, beyond_ms) {
         (Some(write_ms), _, Some(redundant_ms)) => {
-            let words = format!("not every voter healthy until {} »", number_format::elapsed(redundant_ms));
-            parts.push((write_ms, end_ms, without_redundancy, words, on(ColourRole::Text)));
+            let caption = format!("not every voter healthy until {} »", number_format::elapsed(redundant_ms));
+            parts.push((write_ms, end_ms, without_redundancy, caption, on(ColourRole::Text)));
         }
         (Some(write_ms), Some(redundant_ms), None) if redundant_ms > write_ms => {
-            let words = format!(
+            let caption = format!(
                 "serves, not every voter healthy, {}",
                 number_format::duration(redundant_ms - write_ms)
             );
-            parts.push((write_ms, redundant_ms, without_redundancy, words, on(ColourRole::Text)));
+            parts.push((write_ms, redundant_ms, without_redundancy, caption, on(ColourRole::Text)));
         }
         (None, ..) if from_ms < end_ms => {
             let hatch = svg.hatch(ColourRole::Muted);
@@ -151,12 +151,13 @@ fn segments(svg: &mut Svg, failover: &Failover, x: &Linear, end_ms: f64, beyond_
         }
         _ => {}
     }
-    for (from_ms, to_ms, look, words, label) in parts {
+    for (from_ms, to_ms, look, caption, label) in parts {
         let start = x.at(from_ms);
         let end = x.at(to_ms);
         svg.rect(start, TOP, (end - start).max(1.5), BAR, &look);
-        let short = words.split(',').next().unwrap_or_default();
-        if let Some(text) = [words.as_str(), short].iter().find(|text| text_width(text) + 10.0 < end - start)
+        let short = caption.split(',').next().unwrap_or_default();
+        if let Some(text) =
+            [caption.as_str(), short].iter().find(|text| text_width(text) + 10.0 < end - start)
         {
             svg.text((start + end) / 2.0, TOP + BAR / 2.0 + 4.0, label, text);
         }

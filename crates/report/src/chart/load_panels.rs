@@ -123,12 +123,14 @@ fn gap(svg: &mut Svg, area: Area, x: &Linear, outage: &Outage) {
     let line = Style::stroke(ColourRole::Text, 1.0);
     let length = number_format::duration(notable::length_ms(outage));
     let words = [format!("no success for {length}"), length];
-    let Some(words) = words.iter().find(|words| bold_width(words) + 6.0 < end - start) else { return };
+    let Some(fitting) = words.iter().find(|candidate| bold_width(candidate) + 6.0 < end - start) else {
+        return;
+    };
     svg.line((start, at), (end, at), &line);
     svg.line((start, at - 3.0), (start, at + 3.0), &line);
     svg.line((end, at - 3.0), (end, at + 3.0), &line);
     let middle = (start + end) / 2.0;
-    let width = bold_width(words) + 6.0;
+    let width = bold_width(fitting) + 6.0;
     svg.rect(
         middle - width / 2.0,
         at + 4.0,
@@ -136,7 +138,7 @@ fn gap(svg: &mut Svg, area: Area, x: &Linear, outage: &Outage) {
         15.0,
         &Style::fill(ColourRole::Surface).opacity(0.92).round(3.0),
     );
-    svg.text(middle, at + 15.0, Label::new(Anchor::Middle, ColourRole::Text).bold(), words);
+    svg.text(middle, at + 15.0, Label::new(Anchor::Middle, ColourRole::Text).bold(), fitting);
 }
 
 fn latency(svg: &mut Svg, area: Area, x: &Linear, points: &[Bucket], promised: Option<(f64, String)>) {
@@ -180,9 +182,9 @@ fn latency(svg: &mut Svg, area: Area, x: &Linear, points: &[Bucket], promised: O
     for ((name, _, ink, _), at) in lines.iter().zip(apart(&ends, 11.0, area.top + 2.0, area.bottom)) {
         svg.text(area.right + 4.0, at + 4.0, Label::new(Anchor::Start, *ink), name);
     }
-    if let Some((us, words)) = promised {
+    if let Some((us, caption)) = promised {
         let at = y.at(us) - 4.0;
-        svg.text(area.left + 4.0, at, Label::of_promise(), &words);
+        svg.text(area.left + 4.0, at, Label::of_promise(), &caption);
     }
 }
 

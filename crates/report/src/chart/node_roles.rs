@@ -48,8 +48,8 @@ pub fn draw(svg: &mut Svg, area: Area, x: &Linear, picture: &ChartData) {
 fn segment(svg: &mut Svg, start: f64, end: f64, top: f64, role: Role) {
     let look = look(svg, role);
     svg.rect(start, top, end - start, BAR, &look.round(2.0));
-    let words = word(role);
-    if end - start > text_width(words) + 8.0 {
+    let caption = word(role);
+    if end - start > text_width(caption) + 8.0 {
         let ink = match role {
             Role::Active => Label::new(Anchor::Middle, ColourRole::OnActive).bold(),
             Role::Standby => Label::new(Anchor::Middle, ColourRole::Text),
@@ -57,7 +57,7 @@ fn segment(svg: &mut Svg, start: f64, end: f64, top: f64, role: Role) {
                 Label::new(Anchor::Middle, ColourRole::Text).halo()
             }
         };
-        svg.text((start + end) / 2.0, top + 12.5, ink, words);
+        svg.text((start + end) / 2.0, top + 12.5, ink, caption);
     }
 }
 

@@ -59,12 +59,12 @@ fn drawing(index: usize, name: &str, result: &RunResult, picture: &ChartData, si
         svg.circle(end.0, end.1, 2.4, &Style::fill(look(&curve.phase).1));
         ends.push(end);
     }
-    if let Some((us, words)) = promised {
+    if let Some((us, caption)) = promised {
         let at = x.at(2.0);
         let height = y.at(us);
         svg.line((area.left, height), (at, height), &Style::stroke(ColourRole::Tail, 1.0).dashed("6 4"));
         svg.circle(at, height, 3.5, &Style::fill(ColourRole::Surface).outlined(ColourRole::Tail, 1.6));
-        svg.text(area.left + 4.0, height - 5.0, Label::of_promise(), &words);
+        svg.text(area.left + 4.0, height - 5.0, Label::of_promise(), &caption);
     }
     let heights: Vec<f64> = ends.iter().map(|(_, height)| *height).collect();
     for (curve, height) in curves.iter().zip(apart(&heights, 13.0, area.top, area.bottom)) {

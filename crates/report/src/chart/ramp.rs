@@ -49,10 +49,10 @@ pub fn ramp(result: &RunResult, stages: &[&RampStage], index: usize, size: Size)
     let label = Label::muted(Anchor::Middle);
     svg.text(middle, area.bottom + 30.0, label, "planned requests per second");
     svg.text(area.left, 10.0, Label::muted(Anchor::Start), "p99");
-    if let Some((us, words)) = promised {
+    if let Some((us, caption)) = promised {
         let at = y.at(us);
         svg.line((area.left, at), (area.right, at), &Style::stroke(ColourRole::Tail, 1.0).dashed("6 4"));
-        svg.text(area.left + 4.0, at - 5.0, Label::of_promise(), &words);
+        svg.text(area.left + 4.0, at - 5.0, Label::of_promise(), &caption);
     }
     let path = Path::through(stages.iter().map(|stage| (x.at(stage.rate), y.at(us(stage)))));
     svg.path(&path, &Style::stroke(ColourRole::Median, 1.6));
@@ -61,19 +61,19 @@ pub fn ramp(result: &RunResult, stages: &[&RampStage], index: usize, size: Size)
     }
     if let Some(knee) = knee {
         let at = x.at(knee.rate);
-        let words = format!("knee: {} /s", number_format::three_digits(knee.rate));
+        let caption = format!("knee: {} /s", number_format::three_digits(knee.rate));
         svg.line(
             (at, area.top - 6.0),
             (at, area.bottom),
             &Style::stroke(ColourRole::Text, 1.2).dashed("3 3"),
         );
-        let left = at + text_width(&words) + 8.0 > area.right;
+        let left = at + text_width(&caption) + 8.0 > area.right;
         let (anchor, shift) = if left { (Anchor::End, -5.0) } else { (Anchor::Start, 5.0) };
         svg.text(
             at + shift,
             area.top - 8.0,
             Label::new(anchor, ColourRole::Text).bold().halo().size(12.0),
-            &words,
+            &caption,
         );
     }
     Some(svg.finish())

@@ -90,8 +90,8 @@ pub fn timeline(result: &RunResult, picture: &ChartData, size: Size) -> Option<S
         load_panels::draw(&mut svg, area, &x, size, load, result, picture);
         top += load_panels::HEIGHT;
     }
-    for (fault, place) in labelled.iter().zip(&placed) {
-        marks(&mut svg, fault, place.as_ref(), &x, plots_bottom);
+    for (fault, slot) in labelled.iter().zip(&placed) {
+        marks(&mut svg, fault, slot.as_ref(), &x, plots_bottom);
     }
     let entries = entries(&mut svg);
     legend::draw(&mut svg, &entries, 0.0, plots_bottom + AXIS, width);
@@ -189,9 +189,9 @@ fn band(svg: &mut Svg, fault: &FaultRow, x: &Linear, top: f64, bottom: f64) {
     svg.rect(start, top, end - start, bottom - top, &Style::fill(ColourRole::Fault).opacity(0.13));
 }
 
-fn marks(svg: &mut Svg, fault: &FaultRow, place: Option<&(usize, Anchor)>, x: &Linear, bottom: f64) {
+fn marks(svg: &mut Svg, fault: &FaultRow, slot: Option<&(usize, Anchor)>, x: &Linear, bottom: f64) {
     let at = x.clamped(fault.applied_ms.unwrap_or(fault.requested_ms));
-    let row = place.map_or(0, |(row, _)| *row);
+    let row = slot.map_or(0, |(row, _)| *row);
     let label_top = PHASES + row as f64 * FAULT_LABEL;
     let line = Style::stroke(ColourRole::Fault, 1.3);
     let line = if fault.applied_ms.is_some() { line } else { line.dashed("2 3") };
@@ -203,14 +203,14 @@ fn marks(svg: &mut Svg, fault: &FaultRow, place: Option<&(usize, Anchor)>, x: &L
         let at = x.clamped(healed_ms);
         svg.line((at, label_top), (at, bottom), &Style::stroke(ColourRole::Fault, 1.0).dashed("4 3"));
         let free = at + text_width("healed") + 8.0 < x.end_px;
-        if place.is_some() && free && at - x.clamped(fault.requested_ms) > bold_width(&label(fault)) + 8.0 {
+        if slot.is_some() && free && at - x.clamped(fault.requested_ms) > bold_width(&label(fault)) + 8.0 {
             svg.text(at + 4.0, label_top + 10.0, Label::muted(Anchor::Start).halo(), "healed");
         }
     }
-    if let Some((_, anchor)) = place {
+    if let Some((_, anchor)) = slot {
         let shift = if *anchor == Anchor::End { -4.0 } else { 4.0 };
-        let words = label(fault);
-        svg.text(at + shift, label_top + 10.0, Label::new(*anchor, ColourRole::Text).bold().halo(), &words);
+        let caption = label(fault);
+        svg.text(at + shift, label_top + 10.0, Label::new(*anchor, ColourRole::Text).bold().halo(), &caption);
     }
 }
 

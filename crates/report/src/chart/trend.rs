@@ -17,9 +17,9 @@ pub fn trend_line(id: &str, trend: &FigureTrend) -> String {
         points.iter().map(|point| point.value).chain(band.iter().flat_map(|band| [band.low, band.high]));
     let (low, high) = values
         .fold((f64::INFINITY, f64::NEG_INFINITY), |(low, high), value| (low.min(value), high.max(value)));
-    let x = |place: usize| match points.len() {
+    let x = |index: usize| match points.len() {
         1 => WIDTH / 2.0,
-        many => MARGIN + (WIDTH - 2.0 * MARGIN) * place as f64 / (many - 1) as f64,
+        many => MARGIN + (WIDTH - 2.0 * MARGIN) * index as f64 / (many - 1) as f64,
     };
     let y = |value: f64| match high - low {
         span if span > 0.0 => HEIGHT - MARGIN - (HEIGHT - 2.0 * MARGIN) * (value - low) / span,
@@ -30,18 +30,18 @@ pub fn trend_line(id: &str, trend: &FigureTrend) -> String {
         let bottom = y(band.low);
         svg.rect(0.0, top, WIDTH, (bottom - top).max(1.0), &Style::fill(ColourRole::Standby).opacity(0.6));
     }
-    let path = Path::through(points.iter().enumerate().map(|(place, point)| (x(place), y(point.value))));
+    let path = Path::through(points.iter().enumerate().map(|(index, point)| (x(index), y(point.value))));
     svg.path(&path, &Style::stroke(ColourRole::Median, 1.5));
-    for (place, point) in points.iter().enumerate() {
+    for (index, point) in points.iter().enumerate() {
         let ink = match point.verdict {
             Verdict::Pass => ColourRole::Pass,
             Verdict::Fail => ColourRole::Fail,
             Verdict::Inconclusive => ColourRole::Inconclusive,
         };
-        let radius = if place + 1 == points.len() { 4.0 } else { 2.5 };
+        let radius = if index + 1 == points.len() { 4.0 } else { 2.5 };
         // A ring marks a value that does not count and is not part of the range.
         let look = if point.counts { Style::fill(ink) } else { Style::stroke(ink, 1.5) };
-        svg.circle(x(place), y(point.value), radius, &look);
+        svg.circle(x(index), y(point.value), radius, &look);
     }
     svg.finish()
 }

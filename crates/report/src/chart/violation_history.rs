@@ -30,7 +30,7 @@ pub fn operations(operations: &[Operation], id: &str, size: Size) -> Option<Stri
     let ms = |us: u64| us.saturating_sub(from_us) as f64 / 1e3;
     let width = size.width();
     let x = Linear { from: 0.0, to: ms(to_us) * 1.03, start_px: SIDE, end_px: width - SIDE };
-    let labels: Vec<String> = shown.iter().map(words).collect();
+    let labels: Vec<String> = shown.iter().map(caption).collect();
     let title = "Requests that fit no order";
     let description = format!("By the time they were sent: {}.", labels.join("; "));
     let bottom = TOP + shown.len() as f64 * ROW + 4.0;
@@ -75,7 +75,7 @@ fn look(svg: &mut Svg, op: &Operation) -> Style {
 
 /// For example `kv2.read by n1: found version 3`. KV version 1 has no versions. There, the beginning of the
 /// digest tells values apart.
-fn words(op: &Operation) -> String {
+fn caption(op: &Operation) -> String {
     let value = || {
         let digest = if op.op.kv_version() == Some(1) { op.digest.as_deref() } else { None };
         let shortened = digest.map(|digest| digest.chars().take(4).collect::<String>());

@@ -9,7 +9,7 @@ pub use reports::{html, markdown, terminal};
 use vaultquake_model::{CaseOutcome, CaseResult, CaseStatus, ServerConformance};
 
 /// The name of a case's outcome.
-fn words(case: &CaseResult) -> &'static str {
+fn label(case: &CaseResult) -> &'static str {
     if case.is_fixed() { "fixed in this version" } else { case.standing().words() }
 }
 
@@ -36,15 +36,15 @@ fn inheritance(server: &ServerConformance) -> Option<String> {
 
 /// The details of a case, next to the name of its outcome.
 fn detail(case: &CaseResult) -> String {
-    let why = case.expected.as_ref().map(|why| format!("; known: {why}")).unwrap_or_default();
+    let reason = case.expected.as_ref().map(|reason| format!("; known: {reason}")).unwrap_or_default();
     match &case.outcome {
-        CaseOutcome::Conforms if case.is_fixed() => format!("it no longer differs{why}"),
-        CaseOutcome::Conforms => why.trim_start_matches("; ").to_owned(),
+        CaseOutcome::Conforms if case.is_fixed() => format!("it no longer differs{reason}"),
+        CaseOutcome::Conforms => reason.trim_start_matches("; ").to_owned(),
         CaseOutcome::Differs { documented, observed } => {
-            format!("documented: {documented}; observed: {observed}{why}")
+            format!("documented: {documented}; observed: {observed}{reason}")
         }
-        CaseOutcome::NotApplicable { found_out: text } => format!("{text}{why}"),
+        CaseOutcome::NotApplicable { found_out: text } => format!("{text}{reason}"),
         CaseOutcome::NotJudged { missing } => format!("missing: {missing}"),
-        CaseOutcome::Broken { why } => why.clone(),
+        CaseOutcome::Broken { why: reason } => reason.clone(),
     }
 }

@@ -1,7 +1,7 @@
 //! The conformance results for people. Each format has the counts, and the documented and the observed
 //! behaviour of all cases that do not simply conform.
 
-use super::{detail, inheritance, remarkable_cases, words};
+use super::{detail, inheritance, label, remarkable_cases};
 use crate::document::ParagraphKind::{Line, Normal};
 use crate::document::SectionKind::{Main, Sub};
 use crate::document::Shape::{Prose, Short};
@@ -14,7 +14,7 @@ use vaultquake_model::{CaseResult, CaseStatus, ConformanceResult, ServerConforma
 /// What `vaultquake conform` prints at the end.
 pub fn terminal(result: &ConformanceResult, colour: bool) -> String {
     let case = |case: &CaseResult| {
-        group![Line.text(format!("{:24} {}", words(case), case.id)), indented(2, Line.text(detail(case)))]
+        group![Line.text(format!("{:24} {}", label(case), case.id)), indented(2, Line.text(detail(case)))]
     };
     let servers = each(&result.servers, |server| {
         let counts = Line.text(counts(server, ", ").unstyled());
@@ -38,7 +38,7 @@ pub fn markdown(result: &ConformanceResult) -> String {
     let differing = result.servers.iter().filter(|server| remarkable_cases(server).next().is_some());
     let differences = each(differing, |server| {
         let rows = remarkable_cases(server)
-            .map(|it| row![Code.text(&it.id), format!("{}: {}. {}", words(it), it.meaning, detail(it))]);
+            .map(|it| row![Code.text(&it.id), format!("{}: {}. {}", label(it), it.meaning, detail(it))]);
         let table = Table::new(&[("case", Short), ("documented and observed behaviour", Prose)], rows);
         Main.titled(name(server), group![Normal.text(inheritance(server).unwrap_or_default()), table])
     });
@@ -53,7 +53,7 @@ pub fn html(result: &ConformanceResult) -> String {
     let row = |case: &CaseResult, details: &[String]| {
         let about = Code.text(&case.id) + Span::Break + &case.meaning;
         by_server(result, details.iter().fold(about, |text, line| text + Muted.text(line)), &|server| {
-            same_case(server, case).map_or(Tag.text("not asked"), |it| mark(it.standing(), words(it)))
+            same_case(server, case).map_or(Tag.text("not asked"), |it| mark(it.standing(), label(it)))
         })
     };
     let remarkable = cases.iter().map(|case| (case, details(result, case))).filter(|(_, it)| !it.is_empty());

@@ -43,11 +43,11 @@ fn block(part: &Block, label: &str) -> String {
                 }
             }
         }
-        Block::Paragraph(ParagraphKind::Lead, words) => tag("p", "sentence", &text(words)),
-        Block::Paragraph(ParagraphKind::Small | ParagraphKind::Caption, words) => {
-            tag("p", "small", &text(words))
+        Block::Paragraph(ParagraphKind::Lead, content) => tag("p", "sentence", &text(content)),
+        Block::Paragraph(ParagraphKind::Small | ParagraphKind::Caption, content) => {
+            tag("p", "small", &text(content))
         }
-        Block::Paragraph(_, words) => tag("p", "", &text(words)),
+        Block::Paragraph(_, content) => tag("p", "", &text(content)),
         Block::List(items) | Block::Numbered(items) if items.is_empty() => return String::new(),
         Block::List(items) | Block::Numbered(items) => {
             let name = if matches!(part, Block::List(_)) { "ul" } else { "ol" };
@@ -82,7 +82,7 @@ fn block(part: &Block, label: &str) -> String {
                 &joined(figures, |(title, body)| tag("figure", "", &(caption(title) + &inner(body)))),
             )
         }
-        Block::Footer(words) => tag("footer", "", &escape(words)),
+        Block::Footer(content) => tag("footer", "", &escape(content)),
     };
     html + "\n"
 }

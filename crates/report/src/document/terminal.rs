@@ -74,8 +74,8 @@ impl Writer {
                 for (date, others) in table.rows.iter().filter_map(|row| row.cells.split_first()) {
                     let date = date.unstyled() + "  ";
                     let blank = " ".repeat(date.width());
-                    for (place, cell) in others.iter().enumerate() {
-                        self.wrap(cell, indent, if place == 0 { &date } else { &blank }, &blank);
+                    for (index, cell) in others.iter().enumerate() {
+                        self.wrap(cell, indent, if index == 0 { &date } else { &blank }, &blank);
                     }
                 }
             }

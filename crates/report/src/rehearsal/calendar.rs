@@ -173,7 +173,7 @@ fn proof(proof: &EndingProof) -> String {
             response.status,
             response.error.trim_end_matches('.')
         ),
-        EndingProof::Computed { why } => format!("Computed: {why}."),
+        EndingProof::Computed { why: reason } => format!("Computed: {reason}."),
         EndingProof::Contradicted { how } => format!("The copy contradicts this date: {how}."),
     }
 }

@@ -49,13 +49,15 @@ pub(super) fn log(report: &RehearsalReport) -> Option<Topic> {
     }
     let rest = log.fates.iter().filter(|(fate, _)| **fate != LogFate::Replayed);
     let rows: Vec<_> = rest
-        .map(|(fate, times)| vec![why(*fate).to_owned(), format!("{} ({})", count(*times), share(*times))])
+        .map(|(fate, times)| {
+            vec![reason_for(*fate).to_owned(), format!("{} ({})", count(*times), share(*times))]
+        })
         .collect();
     let columns: &[_] = if rows.is_empty() { &[] } else { &[("The rest", Prose), ("Requests", Number)] };
     Some(Topic::new("The audit log", intro, Table::new(columns, rows)))
 }
 
-fn why(fate: LogFate) -> &'static str {
+fn reason_for(fate: LogFate) -> &'static str {
     match fate {
         LogFate::PermissionOnly => {
             "Only the permission was compared: they need a hashed value or another machine, or would stop \

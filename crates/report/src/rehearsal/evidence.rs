@@ -46,7 +46,7 @@ fn things(report: &UpgradeReport, used: &[usize]) -> Topic {
         rows.len(),
         used.len()
     );
-    let row = |(place, row): (usize, &ThingRow)| {
+    let row = |(index, row): (usize, &ThingRow)| {
         let reason = match (row.why.as_str(), row.advice.as_str()) {
             (reason, "") => reason.to_owned(),
             (reason, advice) => format!("{reason} {advice}"),
@@ -55,8 +55,8 @@ fn things(report: &UpgradeReport, used: &[usize]) -> Topic {
             row.kind.words().to_owned(),
             row.path.clone(),
             row.plugin.clone(),
-            seen(row.before, used.contains(&place)).to_owned(),
-            seen(row.after, used.contains(&place)).to_owned(),
+            seen(row.before, used.contains(&index)).to_owned(),
+            seen(row.after, used.contains(&index)).to_owned(),
             reason,
         ]
     };

@@ -26,8 +26,8 @@ pub fn calendar_ics(calendar: &Calendar) -> String {
             (entry.date - entry.act_by).get_days().max(0),
             escaped(&entry.advice)
         );
-        let doubt = if entry.verdict == Verdict::Inconclusive { " (undecided)" } else { "" };
-        let summary = format!("{}{doubt}: {}", scope.server.product, entry.what);
+        let uncertainty = if entry.verdict == Verdict::Inconclusive { " (undecided)" } else { "" };
+        let summary = format!("{}{uncertainty}: {}", scope.server.product, entry.what);
         text += &event(&entry.id, entry.date.strftime(DAY).to_string(), &summary, &details(entry), alarm);
     }
     // Without it, the days after the end would look safe. A valid file also needs at least one event.

@@ -100,12 +100,12 @@ fn cost(plan: &UpgradePlan) -> String {
             plan.instructions.leader_step()
         )
     });
-    let doubt = if plan.procedure.was_machine_busy {
+    let uncertainty = if plan.procedure.was_machine_busy {
         " Other programs kept this machine busy, so it may be less."
     } else {
         ""
     };
-    format!("Clients lose {}{}.{doubt}", coarse_duration(longest_ms), otherwise.unwrap_or_default())
+    format!("Clients lose {}{}.{uncertainty}", coarse_duration(longest_ms), otherwise.unwrap_or_default())
 }
 
 pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {

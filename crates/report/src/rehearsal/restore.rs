@@ -89,7 +89,7 @@ pub(super) fn steps_table(steps: &[RestoreStep]) -> Table {
 fn body(report: &RestoreReport, format: Format) -> Block {
     let problems = report.problems.iter().map(|problem| {
         let first = format!("entry {}, {}", count(problem.first_position), problem.first_key);
-        row![&problem.mount, count(problem.count), &problem.why, first]
+        row![&problem.mount, count(problem.count), &problem.reason, first]
     });
     let problems =
         Table::new(&[("Mount", Prose), ("Entries", Number), ("Why", Prose), ("The first", Prose)], problems);

@@ -21,8 +21,8 @@ pub(super) fn section(differences: &[FileDifference]) -> Option<Block> {
         let name = difference.file.as_ref().and_then(|file| file.file_name());
         let mark = if difference.can_change_result { "can change the result" } else { "" };
         let done = with_code(&difference.done, Format::Html);
-        let place = name.map(|name| format!("In {}. ", file_with_lines(name.as_ref(), &difference.lines)));
-        let details = format!("{}Not tested: {}.", place.unwrap_or_default(), difference.untested);
+        let location = name.map(|name| format!("In {}. ", file_with_lines(name.as_ref(), &difference.lines)));
+        let details = format!("{}Not tested: {}.", location.unwrap_or_default(), difference.untested);
         (QuietBadge(Verdict::Inconclusive).text(mark).between("", " ") + done, Small.text(details))
     });
     if differences.is_empty() {

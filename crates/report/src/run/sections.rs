@@ -109,16 +109,16 @@ pub fn stale_reads(result: &RunResult, most: usize) -> Option<Block> {
     }
 }
 
-/// The kinds of violations in a row, each with its code and the first lines of its evidence. `place` has the
+/// The kinds of violations in a row, each with its code and the first lines of its evidence. `location` has the
 /// rest.
-pub fn violations(row: &InvariantRow, kinds_max: usize, lines_max: usize, place: &str) -> Block {
+pub fn violations(row: &InvariantRow, kinds_max: usize, lines_max: usize, location: &str) -> Block {
     let kinds = crate::violations::kinds(row);
     let shown = each(kinds.iter().take(kinds_max), |kind| {
         let lines = &kind.example.evidence;
         let evidence = group![
             kind.example.code().map(|code| Line.text(Plain.text("code: ") + Code.text(code))),
             Block::Evidence(lines.iter().take(lines_max).cloned().collect()),
-            more(lines.len(), lines_max, &format!("lines of evidence in {place}")),
+            more(lines.len(), lines_max, &format!("lines of evidence in {location}")),
         ];
         // The row itself begins with the headline.
         if kind.is_headline {
@@ -127,7 +127,7 @@ pub fn violations(row: &InvariantRow, kinds_max: usize, lines_max: usize, place:
         let known = Code.text(kind.example.known.as_deref().unwrap_or_default()).between(" (known: ", ")");
         Block::List(vec![(Plain.text(&kind.sentence) + known, evidence)])
     });
-    group![shown, more(kinds.len(), kinds_max, &format!("kinds of violations in {place}"))]
+    group![shown, more(kinds.len(), kinds_max, &format!("kinds of violations in {location}"))]
 }
 
 /// The steps of a failover in the order of time, with their times in words. Unknown ones come last.

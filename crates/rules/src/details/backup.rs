@@ -1,7 +1,7 @@
 //! The jobs that make backups, and where backups and keys are kept.
 
 use crate::uncertain::Uncertain;
-use crate::{Place, Placed};
+use crate::{Located, SourceLocation};
 use std::path::PathBuf;
 use vaultquake_model::Span;
 
@@ -11,7 +11,7 @@ pub const BRIEF_DAYS: u32 = 3;
 pub const GRACE_DAYS: u32 = 30;
 
 /// Why something is only a guess, as a clause that can follow "but".
-pub type Doubt = Option<&'static str>;
+pub type Uncertainty = Option<&'static str>;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Backups {
@@ -19,19 +19,19 @@ pub struct Backups {
     pub jobs: Vec<Uncertain<BackupJob>>,
     pub most_frequent: Uncertain<Vec<BackupJob>>,
     /// The schedule of a job that cannot run.
-    pub stopped: Option<Placed<Schedule>>,
+    pub stopped: Option<Located<Schedule>>,
     /// Whether a job of its own copies backups to another machine.
     pub are_copied: bool,
     /// Where the only job leaves its backups, if that is lost with the cluster.
-    pub kept: Option<Uncertain<Placed<Kept>>>,
+    pub kept: Option<Uncertain<Located<Kept>>>,
     /// The bucket to which the only job sends them.
     pub bucket: Option<Uncertain<Bucket>>,
     /// The days after which that bucket deletes them.
-    pub expiry: Option<Uncertain<Placed<u32>>>,
+    pub expiry: Option<Uncertain<Located<u32>>>,
     /// One of the alerts, if none of them is about the backup.
-    pub unwatched: Option<Uncertain<Place>>,
+    pub unwatched: Option<Uncertain<SourceLocation>>,
     /// What ends every login that may take snapshots.
-    pub login_end: Option<Placed<TokenEnd>>,
+    pub login_end: Option<Located<TokenEnd>>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -70,16 +70,16 @@ pub enum TokenEnd {
 pub struct Expiry {
     /// How the names begin to which it applies. `None` if the files do not decide that.
     pub prefix: Option<String>,
-    pub days: Placed<u32>,
+    pub days: Located<u32>,
 }
 
 /// What the commands of a job do wrong, each with its place.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct JobFlaws {
-    pub unexported_token: Option<Place>,
-    pub ignored_status: Option<Place>,
-    pub no_deadline: Option<Place>,
-    pub deletes_after_days: Option<Placed<u32>>,
+    pub unexported_token: Option<SourceLocation>,
+    pub ignored_status: Option<SourceLocation>,
+    pub no_deadline: Option<SourceLocation>,
+    pub deletes_after_days: Option<Located<u32>>,
     pub asks_one_node: bool,
     pub has_fixed_file_name: bool,
 }
@@ -87,20 +87,20 @@ pub struct JobFlaws {
 #[derive(Clone, Debug, PartialEq)]
 pub struct BackupJob {
     pub subject: Subject,
-    pub schedule: Placed<Schedule>,
-    pub doubt: Doubt,
+    pub schedule: Located<Schedule>,
+    pub uncertainty: Uncertainty,
     /// The host that it asks for a snapshot.
-    pub host: Option<Placed<String>>,
+    pub host: Option<Located<String>>,
     /// The file that it writes, unless it moves or copies that afterwards.
-    pub file: Option<Placed<PathBuf>>,
+    pub file: Option<Located<PathBuf>>,
     /// The path of its file then says nothing about the disk.
     pub is_in_container: bool,
     /// The command of the backup, if all that follow are known to send nothing to another machine.
-    pub never_sent: Option<Place>,
+    pub never_sent: Option<SourceLocation>,
     /// The command that sends it to another machine.
-    pub upload: Option<Placed<Upload>>,
+    pub upload: Option<Located<Upload>>,
     /// Whether it can be decrypted without the cluster.
-    pub opens: Option<Placed<bool>>,
+    pub opens: Option<Located<bool>>,
     /// Whether it gets a new token for each run.
     pub logs_in: bool,
     /// Whether it asks a server on its own machine.
@@ -109,11 +109,11 @@ pub struct BackupJob {
 }
 
 impl BackupJob {
-    pub fn new(subject: Subject, schedule: Placed<Schedule>, doubt: Doubt) -> Self {
+    pub fn new(subject: Subject, schedule: Located<Schedule>, uncertainty: Uncertainty) -> Self {
         Self {
             subject,
             schedule,
-            doubt,
+            uncertainty,
             host: None,
             file: None,
             is_in_container: false,
@@ -139,14 +139,14 @@ pub struct Upload {
     /// Whether no other command sends it anywhere.
     pub is_only: bool,
     /// Why it may not take the backup off the nodes.
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Bucket {
     pub name: Option<String>,
     pub is_named_for_backups: bool,
-    pub place: Place,
+    pub location: SourceLocation,
     pub leaves_region: Option<bool>,
     /// Whether some resource may replicate it.
     pub is_copied: bool,
@@ -168,7 +168,7 @@ pub struct KmsKey {
     /// Whether Terraform writes its id into the option of a seal.
     pub is_referred_to: bool,
     pub is_named_for_seal: bool,
-    pub place: Place,
+    pub location: SourceLocation,
     pub leaves_region: Option<bool>,
     pub is_protected: Option<bool>,
     pub is_deletion_denied: Uncertain<bool>,
@@ -205,7 +205,7 @@ pub enum Schedule {
     Every(Span),
     /// `why` can follow "because".
     Never {
-        why: &'static str,
+        reason: &'static str,
         advice: &'static str,
     },
     Unknown,

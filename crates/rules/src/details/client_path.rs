@@ -1,6 +1,6 @@
 //! The balancer, the Agents and the alerts.
 
-use crate::{BalancerProgram, Place, Placed};
+use crate::{BalancerProgram, Located, SourceLocation};
 use std::collections::BTreeSet;
 use vaultquake_model::Span;
 
@@ -18,8 +18,8 @@ pub struct Balancer {
     pub listed_nodes: Option<usize>,
     pub drops_after: Span,
     pub returns_after: Span,
-    pub check_place: Option<Place>,
-    pub servers_place: Option<Place>,
+    pub check_location: Option<SourceLocation>,
+    pub servers_location: Option<SourceLocation>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -52,15 +52,15 @@ pub struct ClientOptions {
     /// Such as "The Agent `shop`".
     pub name: String,
     /// Its address, if that is one node's.
-    pub pinned_address: Option<Place>,
+    pub pinned_address: Option<SourceLocation>,
     /// The length of an outage after which it exits.
-    pub exits_after: Option<Placed<Span>>,
+    pub exits_after: Option<Located<Span>>,
     /// The time for which it repeats failed reads, if it exits then.
     pub gives_up_after: Option<Span>,
-    pub removes_secret_id: Option<Place>,
+    pub removes_secret_id: Option<SourceLocation>,
     pub needs_secret_id_at_start: bool,
-    pub min_backoff: Option<Placed<Span>>,
-    pub max_backoff: Option<Placed<Span>>,
+    pub min_backoff: Option<Located<Span>>,
+    pub max_backoff: Option<Located<Span>>,
     /// `None` also if it gets a wrapped secret id for each login.
     pub role: Option<Role>,
 }
@@ -69,7 +69,7 @@ pub struct ClientOptions {
 #[derive(Clone, Debug, PartialEq)]
 pub struct Role {
     pub name: String,
-    pub place: Place,
+    pub location: SourceLocation,
     pub token_ttl: Option<Span>,
     pub token_max_ttl: Option<Span>,
     pub secret_id_ttl: Option<Span>,
@@ -80,7 +80,7 @@ pub struct Role {
 pub struct Alert {
     pub name: String,
     pub wait: Span,
-    pub place: Place,
+    pub location: SourceLocation,
     /// The metrics whose present values it reads.
     pub watches: BTreeSet<String>,
     pub needs_server_metrics: bool,

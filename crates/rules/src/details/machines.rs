@@ -1,14 +1,14 @@
 //! What takes machines away, and what becomes of their stores and their votes.
 
-use crate::{Place, Placed};
+use crate::{Located, SourceLocation};
 use vaultquake_model::Span;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Membership {
     /// A scaling group whose new machines have new names and empty stores.
-    pub group: Option<Placed<Replacing>>,
+    pub group: Option<Located<Replacing>>,
     /// Where autopilot is configured.
-    pub autopilot: Option<Place>,
+    pub autopilot: Option<SourceLocation>,
     pub min_quorum: Option<u8>,
     /// The time after which autopilot removes a silent voter, if it does.
     pub cleans_up_after: Option<Span>,
@@ -30,7 +30,7 @@ pub enum Replacing {
 pub struct GroupCheck {
     pub store: StoreFate,
     pub is_on_aws: bool,
-    pub places: Vec<Place>,
+    pub locations: Vec<SourceLocation>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]
@@ -56,7 +56,7 @@ pub struct MassReplacement {
     pub argument: &'static str,
     pub machines: u32,
     pub store: StoreFate,
-    pub place: Place,
+    pub location: SourceLocation,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq)]

@@ -11,28 +11,28 @@ pub use machines::*;
 pub use servers::*;
 
 use crate::uncertain::Uncertain;
-use crate::{Place, Placed};
+use crate::{Located, SourceLocation};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Details {
-    pub sightings: Vec<Sighting>,
+    pub observations: Vec<Observation>,
     pub options: Uncertain<ServerOptions>,
     /// The `autopilot_redundancy_zone` of each configuration that has one, if its value is known.
     pub redundancy_zones: Vec<Option<String>>,
     pub disagreements: Vec<Disagreement>,
-    pub server_start_limit: Option<Placed<StartLimit>>,
-    pub client_start_limit: Option<Placed<StartLimit>>,
-    pub restarts_clients: Option<Placed<bool>>,
+    pub server_start_limit: Option<Located<StartLimit>>,
+    pub client_start_limit: Option<Located<StartLimit>>,
+    pub restarts_clients: Option<Located<bool>>,
     pub rotations: Vec<AuditRotation>,
     /// Whether the folder of an audit file has a placeholder.
     pub has_unknown_audit_folder: bool,
     pub token_ttls: TokenTtls,
-    pub seal_token_end: Option<Uncertain<(TokenEnd, Vec<Place>)>>,
+    pub seal_token_end: Option<Uncertain<(TokenEnd, Vec<SourceLocation>)>>,
     pub seal_key: Option<Uncertain<KmsKey>>,
     /// What all scripts agree on.
-    pub initialisation: Option<Placed<Initialisation>>,
+    pub initialisation: Option<Located<Initialisation>>,
     /// Whether there are more key shares than it takes.
-    pub has_spare_share: Option<Placed<bool>>,
+    pub has_spare_share: Option<Located<bool>>,
     pub database: Uncertain<Database>,
     pub backup: Backups,
     pub membership: Membership,
@@ -45,8 +45,8 @@ pub struct Details {
 }
 
 impl Details {
-    pub fn saw(&mut self, property: Property, places: impl IntoIterator<Item = Place>) {
-        self.sightings.extend(places.into_iter().map(|place| Sighting::new(property, &place)));
+    pub fn saw(&mut self, property: Property, locations: impl IntoIterator<Item = SourceLocation>) {
+        self.observations.extend(locations.into_iter().map(|location| Observation::new(property, &location)));
     }
 }
 
@@ -80,9 +80,9 @@ pub enum Property {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Sighting {
+pub struct Observation {
     pub property: Property,
-    pub place: Uncertain<Place>,
+    pub location: Uncertain<SourceLocation>,
     /// The name of the object, if its finding needs one.
     pub name: String,
     /// Sentences on what an edit of the setting does to running nodes, if it is part of a machine's
@@ -90,18 +90,18 @@ pub struct Sighting {
     pub effect_of_edit: String,
 }
 
-impl Sighting {
-    pub fn new(property: Property, place: &Place) -> Self {
+impl Observation {
+    pub fn new(property: Property, location: &SourceLocation) -> Self {
         Self {
             property,
-            place: Uncertain::new(place.clone(), None),
+            location: Uncertain::new(location.clone(), None),
             name: String::new(),
             effect_of_edit: String::new(),
         }
     }
 
     pub fn doubted(mut self, guess: Option<&str>) -> Self {
-        guess.into_iter().for_each(|guess| self.place.doubt(guess));
+        guess.into_iter().for_each(|guess| self.location.mark_uncertain(guess));
         self
     }
 }

@@ -1,6 +1,6 @@
 //! The options of the servers, and what supervises, rotates and stores for them.
 
-use crate::{Place, Placed};
+use crate::{Located, SourceLocation};
 use std::path::{Path, PathBuf};
 use vaultquake_model::{LogRotation, Span};
 
@@ -14,24 +14,24 @@ pub struct ServerOptions {
     /// Each node that has a configuration of its own.
     pub nodes: Vec<NodeOptions>,
     /// The options whose values differ between the nodes.
-    pub differing: Vec<(String, Vec<Place>)>,
+    pub differing: Vec<(String, Vec<SourceLocation>)>,
     /// `None` unless the configuration is that of the user's files.
     pub metrics: Option<Metrics>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct NodeOptions {
-    pub id: Option<Placed<String>>,
-    pub seal: Placed<Option<String>>,
-    pub storage_place: Place,
+    pub id: Option<Located<String>>,
+    pub seal: Located<Option<String>>,
+    pub storage_location: SourceLocation,
     /// Its `retry_join`, if that names only one other node.
-    pub single_join: Option<Place>,
+    pub single_join: Option<SourceLocation>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct Metrics {
     pub has_stanza: bool,
-    pub place: Place,
+    pub location: SourceLocation,
     pub retention_s: Option<f64>,
     /// `None` also if the scrape job may undo it.
     pub renaming: Option<Renaming>,
@@ -75,15 +75,15 @@ pub struct Disagreement {
     pub name: &'static str,
     pub running: String,
     pub written: String,
-    pub places: Vec<Place>,
+    pub locations: Vec<SourceLocation>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct TokenTtls {
     /// The longest TTL with which a role of any auth method issues tokens that are stored.
-    pub longest: Option<Placed<Span>>,
+    pub longest: Option<Located<Span>>,
     /// The roles whose tokens are stored, and get the server's default TTL.
-    pub roles_without: Vec<Place>,
+    pub roles_without: Vec<SourceLocation>,
     /// Whether an auth method has TTLs of its own.
     pub is_tuned: bool,
 }
@@ -92,8 +92,8 @@ pub struct TokenTtls {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Database {
     /// The options that protect its data in a crash, and are off.
-    pub turned_off: Vec<Placed<&'static str>>,
-    pub max_connections: Option<Placed<u32>>,
+    pub turned_off: Vec<Located<&'static str>>,
+    pub max_connections: Option<Located<u32>>,
 }
 
 #[derive(Clone, Debug, PartialEq)]
@@ -103,7 +103,7 @@ pub struct AuditRotation {
     pub lacks_reload: bool,
     /// Whether the drill follows this one.
     pub is_drilled: bool,
-    pub place: Place,
+    pub location: SourceLocation,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -1,13 +1,13 @@
 //! A value together with how it is known.
 
-use crate::{Place, Placed};
+use crate::{Located, SourceLocation};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub enum Fact<T> {
     /// The user says so, in `vaultquake.yaml`.
-    Stated(T, Place),
+    Stated(T, SourceLocation),
     /// A chain of references leads from what deploys the server to this place.
-    Read(T, Place),
+    Read(T, SourceLocation),
     /// With the reason, as a clause that can follow "because".
     Guessed(T, String),
     #[default]
@@ -33,20 +33,20 @@ impl<T> Fact<T> {
     }
 
     pub fn is_known(&self) -> bool {
-        self.place().is_some()
+        self.location().is_some()
     }
 
-    pub fn place(&self) -> Option<&Place> {
+    pub fn location(&self) -> Option<&SourceLocation> {
         match self {
-            Self::Stated(_, place) | Self::Read(_, place) => Some(place),
+            Self::Stated(_, location) | Self::Read(_, location) => Some(location),
             Self::Guessed(..) | Self::Unknown => None,
         }
     }
 
     pub fn map<U>(self, change: impl FnOnce(T) -> U) -> Fact<U> {
         match self {
-            Self::Stated(value, place) => Fact::Stated(change(value), place),
-            Self::Read(value, place) => Fact::Read(change(value), place),
+            Self::Stated(value, location) => Fact::Stated(change(value), location),
+            Self::Read(value, location) => Fact::Read(change(value), location),
             Self::Guessed(value, reason) => Fact::Guessed(change(value), reason),
             Self::Unknown => Fact::Unknown,
         }
@@ -60,7 +60,7 @@ impl<T> Fact<T> {
     /// Turns what was read into a guess.
     pub fn doubted(self, reason: &str) -> Self {
         match self {
-            Self::Read(value, place) => Self::Guessed(value, format!("{place} says so, but {reason}")),
+            Self::Read(value, location) => Self::Guessed(value, format!("{location} says so, but {reason}")),
             other => other,
         }
     }
@@ -75,8 +75,8 @@ impl<T> Fact<T> {
     }
 }
 
-impl<T> From<Option<Placed<T>>> for Fact<T> {
-    fn from(read: Option<Placed<T>>) -> Self {
-        read.map_or(Self::Unknown, |Placed { value, place }| Self::Read(value, place))
+impl<T> From<Option<Located<T>>> for Fact<T> {
+    fn from(read: Option<Located<T>>) -> Self {
+        read.map_or(Self::Unknown, |Located { value, location }| Self::Read(value, location))
     }
 }

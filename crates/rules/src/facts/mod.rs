@@ -17,7 +17,7 @@ pub use route::{BalancerProgram, CheckProtocol, HealthCheck, LeaderService, Rout
 pub use safeguard::{Safeguard, Safeguards};
 pub use sheet::{Basis, SheetRow, guess_about, open_questions};
 
-use crate::Placed;
+use crate::Located;
 use vaultquake_model::{Product, Span};
 
 /// The number of leases at which the servers begin to warn.
@@ -46,7 +46,7 @@ pub struct Facts {
     pub route: Fact<Route>,
     /// What [`Route::Leader`] means, if the files have such a service of Kubernetes.
     pub leader_service: Option<LeaderService>,
-    pub audit: Fact<Vec<Placed<AuditDevice>>>,
+    pub audit: Fact<Vec<Located<AuditDevice>>>,
     pub backup: Fact<Backup>,
     pub monitoring: Fact<Monitoring>,
     /// They decide what a total loss leaves, and are no open questions of the SLO.
@@ -90,8 +90,12 @@ impl Facts {
     /// Of each fact, the one that is better known.
     pub fn or(self, other: Self) -> Self {
         let product = self.product.clone().or(other.product.clone());
-        let if_of_product = |version, own: Fact<Product>| {
-            if own.value().is_none() || own.value() == product.value() { version } else { Fact::Unknown }
+        let if_of_product = |version, claimed: Fact<Product>| {
+            if claimed.value().is_none() || claimed.value() == product.value() {
+                version
+            } else {
+                Fact::Unknown
+            }
         };
         Self {
             version: if_of_product(self.version, self.product)
@@ -109,12 +113,12 @@ impl Facts {
             leader_service: self.leader_service.or(other.leader_service),
             audit: match (self.audit, other.audit.value()) {
                 // A statement that confirms the devices keeps what the files show of their folders.
-                (Fact::Stated(own, place), Some(found))
-                    if audit::sorted_names(&own) == audit::sorted_names(found) =>
+                (Fact::Stated(devices, location), Some(found))
+                    if audit::sorted_names(&devices) == audit::sorted_names(found) =>
                 {
-                    Fact::Stated(found.clone(), place)
+                    Fact::Stated(found.clone(), location)
                 }
-                (own, _) => own.or(other.audit),
+                (devices, _) => devices.or(other.audit),
             },
             backup: self.backup.or(other.backup),
             monitoring: self.monitoring.or(other.monitoring),

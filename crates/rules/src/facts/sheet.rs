@@ -5,7 +5,7 @@ use super::fact::Fact;
 use super::name::FactName;
 use super::route::{CheckProtocol, HealthCheck, Route};
 use super::{Backup, Configuration, Facts, Monitoring, Unsealer};
-use crate::{AuditDevice, BalancerProgram, Place, Placed};
+use crate::{AuditDevice, BalancerProgram, Located, SourceLocation};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -20,7 +20,8 @@ pub struct SheetRow {
     /// The line of `vaultquake.yaml` that states this value.
     pub statement: Option<String>,
     /// Where it was stated or read.
-    pub place: Option<Place>,
+    #[serde(rename = "place")]
+    pub location: Option<SourceLocation>,
     /// Why it was guessed.
     pub reason: Option<String>,
     /// Null unless the verdict rests on this fact, and it is guessed or unknown.
@@ -62,9 +63,9 @@ impl SheetRow {
 
     /// Such as `read at vault.hcl:3`.
     pub fn source(&self) -> String {
-        match (&self.place, &self.reason) {
-            (Some(place), _) if self.basis == Basis::Stated => format!("stated at {place}"),
-            (Some(place), _) => format!("read at {place}"),
+        match (&self.location, &self.reason) {
+            (Some(location), _) if self.basis == Basis::Stated => format!("stated at {location}"),
+            (Some(location), _) => format!("read at {location}"),
             (None, Some(reason)) => format!("guessed, because {reason}"),
             (None, None) => "unknown".to_owned(),
         }
@@ -84,12 +85,12 @@ pub fn open_questions(sheet: &[SheetRow]) -> Vec<&SheetRow> {
 }
 
 struct Written {
-    words: String,
+    description: String,
     yaml: String,
 }
 
-fn written(words: impl Into<String>, yaml: impl Into<String>) -> Written {
-    Written { words: words.into(), yaml: yaml.into() }
+fn written(description: impl Into<String>, yaml: impl Into<String>) -> Written {
+    Written { description: description.into(), yaml: yaml.into() }
 }
 
 fn plain(value: &impl ToString) -> Written {
@@ -169,8 +170,8 @@ impl Facts {
             fact: name,
             basis,
             statement: written.as_ref().map(|written| format!("{}: {}", described.key, written.yaml)),
-            value: written.map(|written| written.words),
-            place: fact.place().cloned(),
+            value: written.map(|written| written.description),
+            location: fact.location().cloned(),
             reason,
             question: self.question(name).filter(|_| !fact.is_known()),
         }
@@ -204,14 +205,14 @@ fn balanced(name: &str, check: &HealthCheck) -> Written {
             format!("{protocol}, path: {}, statuses: [{statuses}]", serde_json::Value::from(path.as_str())),
         )
     };
-    let Written { words, yaml } = match check.protocol {
+    let Written { description, yaml } = match check.protocol {
         CheckProtocol::Tcp => written("connects", "tcp"),
         CheckProtocol::Http => request("http"),
         CheckProtocol::Https => request("https"),
     };
     let failures = vaultquake_model::counted((*unhealthy_after).into(), "failure");
     written(
-        format!("through {name}, which {words} every {interval} and drops a node after {failures}"),
+        format!("through {name}, which {description} every {interval} and drops a node after {failures}"),
         format!(
             "{{ check: {yaml}, interval: {interval}, timeout: {timeout}, unhealthy_after: {unhealthy_after}, \
              healthy_after: {healthy_after}, fails_open: {}, closes_connections: {} }}",
@@ -220,7 +221,7 @@ fn balanced(name: &str, check: &HealthCheck) -> Written {
     )
 }
 
-fn audit(devices: &[Placed<AuditDevice>]) -> Written {
+fn audit(devices: &[Located<AuditDevice>]) -> Written {
     let names = sorted_names(devices).join(", ");
     if devices.is_empty() { plain(&"none") } else { written(&names, format!("[{names}]")) }
 }

@@ -31,5 +31,5 @@ fn check(context: &Context) -> Option<Finding> {
          for the `prometheus_retention_time` after each start.",
         alert.name
     );
-    Some(context.report_at(what, [alert.place.clone(), metrics.place.clone()]))
+    Some(context.report_at(what, [alert.location.clone(), metrics.location.clone()]))
 }

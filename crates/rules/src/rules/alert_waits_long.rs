@@ -25,12 +25,10 @@ fn check(context: &Context) -> Option<Finding> {
     });
     let late: Vec<_> = quickest.filter(|(alert, _)| alert.wait >= LATE).collect();
     let (Alert { name, wait, .. }, outage) = late.iter().max_by_key(|(alert, _)| alert.wait)?;
-    let mut places: Vec<_> = late.iter().map(|(alert, _)| alert.place.clone()).collect();
-    places.dedup();
-    Some(
-        context.report_at(
-            format!("The alert {name} waits {wait}, so {outage} pages nobody for that long."),
-            places,
-        ),
-    )
+    let mut locations: Vec<_> = late.iter().map(|(alert, _)| alert.location.clone()).collect();
+    locations.dedup();
+    Some(context.report_at(
+        format!("The alert {name} waits {wait}, so {outage} pages nobody for that long."),
+        locations,
+    ))
 }

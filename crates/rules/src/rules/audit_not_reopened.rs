@@ -29,6 +29,6 @@ fn check(context: &Context) -> Vec<Finding> {
         let what = format!(
             "{cause}, so after a log rotation the server keeps writing to its old audit file, {end}."
         );
-        Some(context.report(what, &rotation.place).with_harm(harm).advising(advice))
+        Some(context.report(what, &rotation.location).with_harm(harm).advising(advice))
     })
 }

@@ -17,8 +17,8 @@ fn check(context: &Context) -> Option<Finding> {
     context.audit_devices().iter().find_map(|device| {
         let AuditDevice::File(folder) = &device.value else { return None };
         match context.options().nearness_to_store(folder) {
-            Nearness::Inside => Some(context.finding(&device.place)),
-            Nearness::Beside => Some(context.report(beside, &device.place).with_harm(Harm::LessReserve)),
+            Nearness::Inside => Some(context.finding(&device.location)),
+            Nearness::Beside => Some(context.report(beside, &device.location).with_harm(Harm::LessReserve)),
             Nearness::Elsewhere => None,
         }
     })

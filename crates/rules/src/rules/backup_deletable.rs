@@ -13,5 +13,5 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let bucket = context.backup_bucket()?;
-    if bucket.is_deletable && !bucket.is_copied { Some(context.finding(&bucket.place)) } else { None }
+    if bucket.is_deletable && !bucket.is_copied { Some(context.finding(&bucket.location)) } else { None }
 }

@@ -21,5 +21,5 @@ fn check(context: &Context) -> Option<Finding> {
         "Backups are deleted after {}, so damage that is noticed later cannot be undone.",
         counted(days.value.into(), "day")
     );
-    if days.value <= BRIEF_DAYS { Some(context.report(what, &days.place)) } else { None }
+    if days.value <= BRIEF_DAYS { Some(context.report(what, &days.location)) } else { None }
 }

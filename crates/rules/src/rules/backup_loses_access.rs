@@ -22,12 +22,12 @@ fn login_ends(context: &Context) -> Option<Finding> {
     };
     Some(context.report(
         format!("The right to take snapshots rests on {limit}. Unless it is replaced, backups then stop."),
-        &end.place,
+        &end.location,
     ))
 }
 
 fn token_is_not_exported(context: &Context) -> Option<Finding> {
-    let place = context.only_backup_job()?.flaws.unexported_token.as_ref()?;
+    let location = context.only_backup_job()?.flaws.unexported_token.as_ref()?;
     let what = "The backup job sets a token without exporting it, so the command of the snapshot lacks it.";
-    Some(context.report(what, place).advising("Add `export` for the variable, and run the job once."))
+    Some(context.report(what, location).advising("Add `export` for the variable, and run the job once."))
 }

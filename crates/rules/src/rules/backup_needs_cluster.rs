@@ -13,5 +13,5 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let opens = context.only_backup_job()?.opens.as_ref()?;
-    if opens.value { None } else { Some(context.finding(&opens.place)) }
+    if opens.value { None } else { Some(context.finding(&opens.location)) }
 }

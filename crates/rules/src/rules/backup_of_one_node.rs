@@ -15,5 +15,5 @@ fn check(context: &Context) -> Option<Finding> {
     let jobs = context.most_frequent_backup_jobs();
     let host = jobs.first().filter(|job| job.flaws.asks_one_node)?.host.as_ref()?;
     let is_shared = jobs.iter().all(|job| job.host.as_ref().is_some_and(|other| other.value == host.value));
-    if is_shared && context.nodes() > 1 { Some(context.finding(&host.place)) } else { None }
+    if is_shared && context.nodes() > 1 { Some(context.finding(&host.location)) } else { None }
 }

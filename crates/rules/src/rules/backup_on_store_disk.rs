@@ -36,7 +36,7 @@ fn by_folder(context: &Context) -> Option<Finding> {
         _ if all(&|path| context.options().nearness_to_store(path) != Nearness::Elsewhere) => with_store,
         _ => return None,
     };
-    Some(context.report(what, &first.file.as_ref()?.place))
+    Some(context.report(what, &first.file.as_ref()?.location))
 }
 
 fn by_commands(context: &Context) -> Option<Finding> {
@@ -45,7 +45,7 @@ fn by_commands(context: &Context) -> Option<Finding> {
     let what =
         format!("Backups stay {}, and no file copies them, so they are lost with it.", kept.value.phrase());
     if kept.value != Kept::OnNode || matches!(context.storage(), "raft" | "file") {
-        Some(context.report(what, &kept.place))
+        Some(context.report(what, &kept.location))
     } else {
         None
     }

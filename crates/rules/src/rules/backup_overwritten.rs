@@ -17,7 +17,7 @@ fn of_file(context: &Context) -> Option<Finding> {
     let jobs = context.most_frequent_backup_jobs();
     let file = jobs.first().filter(|job| job.flaws.has_fixed_file_name)?.file.as_ref()?;
     let is_shared = jobs.iter().all(|job| job.file.as_ref().is_some_and(|other| other.value == file.value));
-    if is_shared && !context.details.backup.are_copied { Some(context.finding(&file.place)) } else { None }
+    if is_shared && !context.details.backup.are_copied { Some(context.finding(&file.location)) } else { None }
 }
 
 fn of_object(context: &Context) -> Option<Finding> {
@@ -27,7 +27,7 @@ fn of_object(context: &Context) -> Option<Finding> {
                 deletion leaves none to restore.";
     Some(
         context
-            .report_at(what, [upload.place.clone(), bucket.place.clone()])
+            .report_at(what, [upload.location.clone(), bucket.location.clone()])
             .advising("Put the time into the name of the object."),
     )
 }

@@ -14,13 +14,13 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Option<Finding> {
     let stopped =
         context.details.backup.stopped.as_ref().filter(|_| context.backup() == Some(Backup::None))?;
-    let Schedule::Never { why, advice } = stopped.value else { return None };
+    let Schedule::Never { reason, advice } = stopped.value else { return None };
     let what = format!(
-        "The backup does not run, because {why}. A restore loses all that was written since the last one."
+        "The backup does not run, because {reason}. A restore loses all that was written since the last one."
     );
     Some(
         context
-            .report(what, &stopped.place)
+            .report(what, &stopped.location)
             .advising(format!("{advice} Alert on the age of the newest backup.")),
     )
 }

@@ -22,7 +22,7 @@ fn check(context: &Context) -> Option<Finding> {
         nginx.returns_after
     );
     if nginx.returns_after >= LONG {
-        Some(context.report_at(what, nginx.check_place.clone()).shown_by(Event::AllRestart))
+        Some(context.report_at(what, nginx.check_location.clone()).shown_by(Event::AllRestart))
     } else {
         None
     }

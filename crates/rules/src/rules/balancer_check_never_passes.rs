@@ -36,5 +36,5 @@ fn check(context: &Context) -> Option<Finding> {
         (Harm::DoesNotStart, "it never sends a request to the leader")
     };
     let what = format!("{} {reason}, so {then}.", wording.name);
-    Some(context.report_at(what, balancer.check_place.clone()).with_harm(harm).advising(advice))
+    Some(context.report_at(what, balancer.check_location.clone()).with_harm(harm).advising(advice))
 }

@@ -33,6 +33,9 @@ fn check(context: &Context) -> Option<Finding> {
         return None;
     }
     Some(
-        context.report_at(what, balancer.servers_place.clone()).advising(quicker).shown_by(Event::LeaderLost),
+        context
+            .report_at(what, balancer.servers_location.clone())
+            .advising(quicker)
+            .shown_by(Event::LeaderLost),
     )
 }

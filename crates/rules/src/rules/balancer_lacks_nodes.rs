@@ -19,7 +19,7 @@ fn check(context: &Context) -> Option<Finding> {
     let what =
         format!("{name} lists {listed} of the {nodes} nodes, so it has no way to a leader among the others.");
     if listed < nodes {
-        Some(context.report_at(what, balancer.servers_place.clone()).shown_by(Event::LeaderLost))
+        Some(context.report_at(what, balancer.servers_location.clone()).shown_by(Event::LeaderLost))
     } else {
         None
     }

@@ -23,5 +23,7 @@ pub fn keeps_sealed(context: &Context, check: CheckKind, reason: &str) -> Option
     let wording = Wording::of(balancer);
     let what = format!("{} {reason}, so a sealed node keeps getting requests, which fail.", wording.name);
     let advice = format!("{} Then initialise and unseal each node at its own address.", wording.check);
-    Some(context.report_at(what, balancer.check_place.clone()).advising(advice).shown_by(Event::NodeSealed))
+    Some(
+        context.report_at(what, balancer.check_location.clone()).advising(advice).shown_by(Event::NodeSealed),
+    )
 }

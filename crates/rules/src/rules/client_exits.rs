@@ -38,7 +38,7 @@ fn in_an_outage(context: &Context) -> Vec<Finding> {
             format!("Set `{option} = false`, and alert on its errors, because it then keeps old secrets.")
         };
         let finding =
-            context.report(format!("{} exits {when}{then}.", client.name), &exit.place).with_harm(harm);
+            context.report(format!("{} exits {when}{then}.", client.name), &exit.location).with_harm(harm);
         Some(Finding {
             shown_by: if exit.value <= IN_A_DRILL { Some(Event::AllRestart) } else { None },
             ..finding.advising(advice)

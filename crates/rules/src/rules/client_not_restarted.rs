@@ -14,7 +14,7 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Option<Finding> {
     let restarts = context.details.restarts_clients.as_ref().filter(|restarts| !restarts.value)?;
     let exits = context.details.clients.iter().any(|client| client.exits_after.is_some());
-    Some(context.finding(&restarts.place).with_harm(if exits {
+    Some(context.finding(&restarts.location).with_harm(if exits {
         Harm::NeedsPerson
     } else {
         Harm::LessReserve

@@ -19,5 +19,5 @@ fn check(context: &Context) -> Option<Finding> {
     let what = format!(
         "A client exits while the cluster is away, and after about {time} systemd stops starting it."
     );
-    Some(context.report(what, &limit.place))
+    Some(context.report(what, &limit.location))
 }

@@ -28,6 +28,6 @@ fn check(context: &Context) -> Vec<Finding> {
             "",
             |_| " First set `exit_on_retry_failure = false`, or it exits after a shorter outage.",
         );
-        Some(context.report(what, &pause.place).advising(RULE.advice.to_owned() + first))
+        Some(context.report(what, &pause.location).advising(RULE.advice.to_owned() + first))
     })
 }

@@ -16,12 +16,12 @@ fn check(context: &Context) -> Vec<Finding> {
         .details
         .disagreements
         .iter()
-        .map(|Disagreement { name, running, written, places }| {
+        .map(|Disagreement { name, running, written, locations }| {
             let what = format!(
                 "The files and the cluster disagree on `{name}`: the files have {written}, and the cluster \
                  has {running}."
             );
-            context.report_at(what, places.clone())
+            context.report_at(what, locations.clone())
         })
         .collect::<Vec<_>>()
 }

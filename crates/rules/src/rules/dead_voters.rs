@@ -27,7 +27,7 @@ fn check(context: &Context) -> Option<Finding> {
     let what = format!("{consequence}. Its {voters} voters include {count}: {}.", dead.join(", "));
     Some(
         context
-            .report(what, &api_place(record.listed_by.as_ref().unwrap_or(&record.address)))
+            .report(what, &api_location(record.listed_by.as_ref().unwrap_or(&record.address)))
             .with_harm(harm),
     )
 }

@@ -32,7 +32,7 @@ fn check(context: &Context) -> Vec<Finding> {
                 disk.path.display(),
                 node.node
             );
-            Some(context.report(what, &api_place("sys/host-info")).with_harm(harm))
+            Some(context.report(what, &api_location("sys/host-info")).with_harm(harm))
         })
         .collect::<Vec<_>>()
 }

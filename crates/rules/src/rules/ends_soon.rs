@@ -32,7 +32,7 @@ fn check(context: &Context) -> Vec<Finding> {
         let what =
             format!("The certificate of the {owner} at {of} {verb} on {}.", expires.strftime("%Y-%m-%d"));
         if left < SOON && (is_overdue || life > SHORT_LIFE) {
-            Some(context.report(what, &api_place(of)).with_harm(harm))
+            Some(context.report(what, &api_location(of)).with_harm(harm))
         } else {
             None
         }

@@ -18,5 +18,5 @@ fn check(context: &Context) -> Option<Finding> {
         "{voters} Raft voters survive no more losses than {}, and a split into halves leaves no quorum.",
         voters - 1
     );
-    Some(context.report_at(what, too_few_replicas::place_of_count(context)))
+    Some(context.report_at(what, too_few_replicas::location_of_count(context)))
 }

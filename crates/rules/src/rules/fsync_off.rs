@@ -17,5 +17,5 @@ fn check(context: &Context) -> Option<Finding> {
 
 pub fn if_off(context: &Context, option: &str) -> Option<Finding> {
     let off = context.read(&context.details.database).turned_off.iter().find(|off| off.value == option)?;
-    if context.storage() == "postgresql" { Some(context.finding(&off.place)) } else { None }
+    if context.storage() == "postgresql" { Some(context.finding(&off.location)) } else { None }
 }

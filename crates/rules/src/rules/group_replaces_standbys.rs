@@ -31,7 +31,7 @@ pub fn report(context: &Context, check: &GroupCheck, harm: Harm, effect: &str) -
     };
     let what = format!("The group judges its machines by a health check that {effect}.{loss}");
     let on_aws = "Set `health_check_type = \"EC2\"`, and leave the balancer's check as it is.";
-    context.report_at(what, check.places.clone()).with_harm(harm).advising(if check.is_on_aws {
+    context.report_at(what, check.locations.clone()).with_harm(harm).advising(if check.is_on_aws {
         on_aws
     } else {
         RULE.advice

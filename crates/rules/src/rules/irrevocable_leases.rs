@@ -17,5 +17,5 @@ fn check(context: &Context) -> Option<Finding> {
         "expired lease",
     );
     let what = format!("The server could not revoke {leases}, whose credentials may still work.");
-    Some(context.report(what, &api_place("sys/metrics")))
+    Some(context.report(what, &api_location("sys/metrics")))
 }

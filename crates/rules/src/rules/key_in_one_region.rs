@@ -14,5 +14,5 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let key = context.seal_key()?;
-    if key.leaves_region? { None } else { Some(context.finding(&key.place)) }
+    if key.leaves_region? { None } else { Some(context.finding(&key.location)) }
 }

@@ -17,5 +17,5 @@ fn check(context: &Context) -> Option<Finding> {
         "The key shares are kept {}, and no file copies them. No backup opens without them.",
         init.value.kept?.phrase()
     );
-    Some(context.report(what, &init.place))
+    Some(context.report(what, &init.location))
 }

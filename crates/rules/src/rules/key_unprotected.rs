@@ -13,7 +13,7 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let KmsKey { address, place, grace_days, .. } = context
+    let KmsKey { address, location, grace_days, .. } = context
         .seal_key()
         .filter(|key| key.is_protected == Some(false) && !context.read(&key.is_deletion_denied))?;
     let when = match grace_days {
@@ -24,7 +24,7 @@ fn check(context: &Context) -> Option<Finding> {
         "Terraform may destroy the key `{address}`, which is then gone {when}. Without the key of the seal, \
          neither the store nor any backup opens, not even with the recovery keys."
     );
-    Some(context.report(what, place).with_harm(if *grace_days < GRACE_DAYS {
+    Some(context.report(what, location).with_harm(if *grace_days < GRACE_DAYS {
         Harm::LosesData
     } else {
         Harm::LessReserve

@@ -16,7 +16,7 @@ fn of_cluster(context: &Context) -> Option<Finding> {
     let leases = thousands(leases.into());
     let limit = thousands(LEASES_MAX as u64);
     let what = format!("The cluster has {leases} leases, and the server warns from {limit} on.");
-    Some(context.report(what, &api_place("sys/metrics")))
+    Some(context.report(what, &api_location("sys/metrics")))
 }
 
 fn of_certificates(context: &Context) -> Option<Finding> {

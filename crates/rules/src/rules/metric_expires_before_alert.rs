@@ -14,14 +14,14 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let (Alert { name, wait, place, .. }, metrics) = metrics_need_token::waiting_for_zero(context)?;
+    let (Alert { name, wait, location: index, .. }, metrics) = metrics_need_token::waiting_for_zero(context)?;
     let expires = !metrics.needs_token && metrics.retention_s? < wait.0.as_secs_f64();
     let what = format!(
         "The alert {name} cannot fire for a node that restarts sealed: it waits {wait}, and Vault reports \
          `vault_core_unsealed` only for the shorter `prometheus_retention_time`."
     );
     if expires && context.product() != Some(Product::OpenBao) {
-        Some(context.report_at(what, [place.clone(), metrics.place.clone()]))
+        Some(context.report_at(what, [index.clone(), metrics.location.clone()]))
     } else {
         None
     }

@@ -20,7 +20,7 @@ fn check(context: &Context) -> Option<Finding> {
         alert.name
     );
     if metrics.needs_token && context.alerts_on("up").next().is_none() {
-        Some(context.report_at(what, [alert.place.clone(), metrics.place.clone()]))
+        Some(context.report_at(what, [alert.location.clone(), metrics.location.clone()]))
     } else {
         None
     }

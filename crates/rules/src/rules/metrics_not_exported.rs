@@ -23,5 +23,5 @@ fn check(context: &Context) -> Option<Finding> {
     };
     let what =
         format!("The server {reason}, so Prometheus gets no metrics for alerts such as {}.", alert.name);
-    Some(context.report_at(what, [metrics.place.clone(), alert.place.clone()]))
+    Some(context.report_at(what, [metrics.location.clone(), alert.location.clone()]))
 }

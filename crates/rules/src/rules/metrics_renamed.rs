@@ -16,7 +16,7 @@ fn check(context: &Context) -> Option<Finding> {
     context.unless_reported(&[Code::MetricsNotExported])?;
     let alert = context.alerts().iter().find(|alert| alert.needs_gauges)?;
     let metrics = context.options().metrics.as_ref()?;
-    let (why, advice) = match metrics.renaming? {
+    let (reason, advice) = match metrics.renaming? {
         Renaming::HostName(sink) => {
             (format!("with `{sink}` their names contain that of the host"), RULE.advice)
         }
@@ -25,6 +25,6 @@ fn check(context: &Context) -> Option<Finding> {
             "Begin the names in your rules with that prefix.",
         ),
     };
-    let what = format!("The alert {} does not find its gauges, because {why}.", alert.name);
-    Some(context.report_at(what, [alert.place.clone(), metrics.place.clone()]).advising(advice))
+    let what = format!("The alert {} does not find its gauges, because {reason}.", alert.name);
+    Some(context.report_at(what, [alert.location.clone(), metrics.location.clone()]).advising(advice))
 }

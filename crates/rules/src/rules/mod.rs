@@ -5,8 +5,8 @@ use crate::balancer_wording::Wording;
 use crate::context::{Check, Context, Input, Rule};
 use crate::details::*;
 use crate::facts::*;
-use crate::running::{Record, api_place};
-use crate::{Code, Event, Finding, Harm, Place, Placed};
+use crate::running::{Record, api_location};
+use crate::{Code, Event, Finding, Harm, Located, SourceLocation};
 use vaultquake_model::{Span, counted, thousands};
 
 macro_rules! registry {
@@ -53,14 +53,14 @@ fn settle(safeguard: Safeguard, safeguards: &mut Safeguards, findings: &mut Vec<
         .min_by_key(|finding| finding.guesses.len());
     match (safeguards.get(safeguard).clone(), found) {
         (Fact::Stated(true, _), _) => findings.retain(|finding| finding.code != code),
-        (Fact::Stated(false, place), None) => findings.push(rule(code).finding(code).at([place])),
+        (Fact::Stated(false, index), None) => findings.push(rule(code).finding(code).at([index])),
         (Fact::Stated(false, _), Some(finding)) => finding.guesses.clear(),
         (_, Some(finding)) => {
-            let place = finding.places().into_iter().next().filter(|_| finding.guesses.is_empty());
+            let location = finding.locations().into_iter().next().filter(|_| finding.guesses.is_empty());
             safeguards.add(
                 safeguard,
-                place.map_or(Fact::guessed(false, "its finding rests on a guess"), |place| {
-                    Fact::Read(false, place)
+                location.map_or(Fact::guessed(false, "its finding rests on a guess"), |location| {
+                    Fact::Read(false, location)
                 }),
             );
         }

@@ -14,12 +14,13 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     context.unless_reported(&[Code::BackupStopped])?;
-    let place = context.place_of(FactName::Backup).filter(|_| context.backup() == Some(Backup::None))?;
-    let how = match context.place_of(FactName::Storage).map(|_| context.storage()) {
+    let location =
+        context.location_of(FactName::Backup).filter(|_| context.backup() == Some(Backup::None))?;
+    let how = match context.location_of(FactName::Storage).map(|_| context.storage()) {
         Some("raft") => "`operator raft snapshot save` against the active node",
         Some("consul") => "`consul snapshot save`",
         Some("postgresql") => "`pg_dump`",
-        _ => return Some(context.finding(&place)),
+        _ => return Some(context.finding(&location)),
     };
-    Some(context.finding(&place).advising(RULE.advice.replace("a backup of the storage", how)))
+    Some(context.finding(&location).advising(RULE.advice.replace("a backup of the storage", how)))
 }

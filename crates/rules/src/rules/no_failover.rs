@@ -15,5 +15,5 @@ fn check(context: &Context) -> Option<Finding> {
     if context.record?.has_leader? {
         return None;
     }
-    Some(context.report("The cluster had no leader when it was read.", &api_place("sys/leader")))
+    Some(context.report("The cluster had no leader when it was read.", &api_location("sys/leader")))
 }

@@ -15,7 +15,7 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Option<Finding> {
     let record = context.record.filter(|record| record.members.len() > 1)?;
     if record.nodes.iter().any(|node| node.has_retry_join == Some(false)) {
-        Some(context.finding(&api_place(CONFIGURATION)))
+        Some(context.finding(&api_location(CONFIGURATION)))
     } else {
         None
     }

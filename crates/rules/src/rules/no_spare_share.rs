@@ -14,16 +14,16 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let init = context.details.initialisation.as_ref();
-    let of_recovery_keys = |what: &str, place| context.report(what, place).with_harm(Harm::LessReserve);
-    if let Some(Placed { value: Initialisation { kept: Some(kept), .. }, place }) = init
+    let of_recovery_keys = |what: &str, location| context.report(what, location).with_harm(Harm::LessReserve);
+    if let Some(Located { value: Initialisation { kept: Some(kept), .. }, location }) = init
         && context.has_auto_unseal()
     {
         return Some(of_recovery_keys(
             &format!("All recovery keys are kept {}. Without them no root token can be made.", kept.phrase()),
-            place,
+            location,
         ));
     }
-    let place = &context.details.has_spare_share.as_ref().filter(|has_spare| !has_spare.value)?.place;
+    let location = &context.details.has_spare_share.as_ref().filter(|has_spare| !has_spare.value)?.location;
     let what = "Every recovery key is needed. If one is lost, no root token can be made any more.";
-    Some(if context.has_auto_unseal() { of_recovery_keys(what, place) } else { context.finding(place) })
+    Some(if context.has_auto_unseal() { of_recovery_keys(what, location) } else { context.finding(location) })
 }

@@ -25,7 +25,7 @@ fn check(context: &Context) -> Vec<Finding> {
                 store.starts_with("/tmp").then_some((Harm::Outage, "most systems empty when they boot"))?
             };
             let what = format!("The store is in {}, which {fate}.", store.display());
-            Some(context.report(what, &api_place(CONFIGURATION)).with_harm(harm))
+            Some(context.report(what, &api_location(CONFIGURATION)).with_harm(harm))
         })
         .collect::<Vec<_>>()
 }

@@ -17,6 +17,6 @@ fn check(context: &Context) -> Option<Finding> {
         counted(record.routing.filter(|routing| routing.sealed > 0)?.sealed.into(), "new connection");
     Some(context.report(
         format!("The address leads to a sealed node, which got {sealed}."),
-        &api_place(&record.address),
+        &api_location(&record.address),
     ))
 }

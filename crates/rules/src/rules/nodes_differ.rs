@@ -34,7 +34,7 @@ fn versions(context: &Context) -> Option<Finding> {
         format!("The nodes run the versions {}, so a failover can change the version.", all.join(" and "));
     let advice = "Finish the upgrade. `rehearse --to` tries it, and lists the steps.";
     if all.len() > 1 {
-        Some(context.report(what, &api_place("sys/ha-status")).advising(advice))
+        Some(context.report(what, &api_location("sys/ha-status")).advising(advice))
     } else {
         None
     }
@@ -45,13 +45,13 @@ fn reported_options(context: &Context) -> Option<Finding> {
     let value = |options: &Options, name: &str| options.get(name).and_then(quantity);
     let mut names = all.iter().flat_map(|options| options.keys());
     let name = names.find(|name| all.iter().any(|options| value(options, name) != value(all[0], name)))?;
-    Some(context.report(sentence(name), &api_place(CONFIGURATION)))
+    Some(context.report(sentence(name), &api_location(CONFIGURATION)))
 }
 
 fn written_options(context: &Context) -> Vec<Finding> {
     let differing =
         context.options().differing.iter().filter(|(name, _)| MUST_AGREE.contains(&name.as_str()));
-    differing.map(|(name, places)| context.report_at(sentence(name), places.clone())).collect()
+    differing.map(|(name, locations)| context.report_at(sentence(name), locations.clone())).collect()
 }
 
 fn sentence(option: &str) -> String {

@@ -16,7 +16,7 @@ const STOP_ROLLING: &str = "Set `roll_instances_when_required = false` in the pr
                             `features.virtual_machine_scale_set`, which leaves running machines as they are.";
 
 fn check(context: &Context) -> Option<Finding> {
-    let MassReplacement { by, argument, machines, store, place } =
+    let MassReplacement { by, argument, machines, store, location } =
         context.details.mass_replacement.as_ref()?;
     let nodes = u32::from(context.nodes()).max(*machines);
     let (harm, effect) = match store {
@@ -54,5 +54,5 @@ fn check(context: &Context) -> Option<Finding> {
         Replacer::Group => "Let no change replace or remove machines by itself.",
         Replacer::Reimaging => STOP_ROLLING,
     };
-    Some(context.report(what, place).with_harm(harm).advising(format!("{first_step} {}", RULE.advice)))
+    Some(context.report(what, location).with_harm(harm).advising(format!("{first_step} {}", RULE.advice)))
 }

@@ -15,9 +15,9 @@ fn check(context: &Context) -> Option<Finding> {
     let record = context.record?;
     let names: Vec<_> =
         record.members.iter().filter(|member| !member.votes).map(|member| &*member.id).collect();
-    let place = api_place(record.listed_by.as_ref().filter(|_| !names.is_empty())?);
+    let location = api_location(record.listed_by.as_ref().filter(|_| !names.is_empty())?);
     Some(context.report(
         format!("Not every member votes, and one that does not cannot take over: {}.", names.join(", ")),
-        &place,
+        &location,
     ))
 }

@@ -35,6 +35,6 @@ fn check(context: &Context) -> Option<Finding> {
         }
     };
     let what = format!("{effect}. New machines join as new voters, and {cause}.");
-    let places = [group.place.clone()].into_iter().chain(membership.autopilot.clone());
-    Some(context.report_at(what, places).with_harm(harm).shown_by(Event::NodesReplaced))
+    let locations = [group.location.clone()].into_iter().chain(membership.autopilot.clone());
+    Some(context.report_at(what, locations).with_harm(harm).shown_by(Event::NodesReplaced))
 }

@@ -15,7 +15,7 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Vec<Finding> {
     rotation_stops_server::for_rotations(context, |rotation| {
         if rotation.effect == RotationEffect::Other(LogRotation::CopyTruncate) {
-            Some(context.finding(&rotation.place))
+            Some(context.finding(&rotation.location))
         } else {
             None
         }

@@ -18,7 +18,7 @@ fn check(context: &Context) -> Vec<Finding> {
         let (harm, what) = match rotation.effect {
             // The restart is certain even if who unseals is a guess.
             RotationEffect::Restarts
-                if context.place_of(FactName::Unseal).is_some() && context.is_unsealed_by_people() =>
+                if context.location_of(FactName::Unseal).is_some() && context.is_unsealed_by_people() =>
             {
                 (
                     Harm::NeedsPerson,
@@ -33,7 +33,7 @@ fn check(context: &Context) -> Vec<Finding> {
             ),
             _ => return None,
         };
-        Some(context.report(what, &rotation.place).with_harm(harm))
+        Some(context.report(what, &rotation.location).with_harm(harm))
     })
 }
 

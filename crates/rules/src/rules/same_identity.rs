@@ -16,8 +16,8 @@ fn check(context: &Context) -> Option<Finding> {
     context.unless_reported(&[Code::SameIdentity])?;
     let mut places_by_id = BTreeMap::<_, BTreeSet<_>>::new();
     for id in context.options().nodes.iter().filter_map(|node| node.id.as_ref()) {
-        places_by_id.entry(&id.value).or_default().insert(id.place.clone());
+        places_by_id.entry(&id.value).or_default().insert(id.location.clone());
     }
     let what = "Several nodes have the same `node_id`, so only one of them can be a member of the cluster.";
-    Some(context.report_at(what, places_by_id.into_values().find(|places| places.len() > 1)?))
+    Some(context.report_at(what, places_by_id.into_values().find(|locations| locations.len() > 1)?))
 }

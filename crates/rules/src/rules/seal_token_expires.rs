@@ -13,12 +13,12 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let (end, places) =
+    let (end, locations) =
         context.read(context.details.seal_token_end.as_ref().filter(|_| context.has_auto_unseal())?);
     let report = |when: &str| {
         context.report_at(
             format!("The token of the seal ends {when}. After that no node can start."),
-            places.clone(),
+            locations.clone(),
         )
     };
     Some(match end {

@@ -14,5 +14,5 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Option<Finding> {
     let (first, others) = context.options().nodes.split_first()?;
     let other = others.iter().find(|node| node.seal.value != first.seal.value)?;
-    Some(context.report_at(RULE.summary, [first, other].map(|node| node.seal.place.clone())))
+    Some(context.report_at(RULE.summary, [first, other].map(|node| node.seal.location.clone())))
 }

@@ -21,7 +21,7 @@ fn check(context: &Context) -> Vec<Finding> {
         let ttl = role.secret_id_ttl.filter(|ttl| !ttl.0.is_zero() && *ttl <= SHORT)?;
         Some(context.report(
             format!("{} has a secret id that expires after {ttl}, {LOCKED_OUT}.", client.name),
-            &role.place,
+            &role.location,
         ))
     })
 }

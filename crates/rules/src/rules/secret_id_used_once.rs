@@ -20,7 +20,7 @@ fn check(context: &Context) -> Vec<Finding> {
             role.token_ttl.is_some_and(|ttl| !ttl.0.is_zero() && ttl <= client_exits::IN_A_DRILL);
         Some(Finding {
             shown_by: if expires_in_a_drill { Some(Event::AllRestart) } else { None },
-            ..context.report(what, &role.place)
+            ..context.report(what, &role.location)
         })
     })
 }

@@ -16,6 +16,6 @@ fn check(context: &Context) -> Option<Finding> {
     if context.restarts()? {
         None
     } else {
-        Some(context.report_at(RULE.summary, context.place_of(FactName::Restarts)))
+        Some(context.report_at(RULE.summary, context.location_of(FactName::Restarts)))
     }
 }

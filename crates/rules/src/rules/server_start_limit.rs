@@ -28,5 +28,5 @@ fn check(context: &Context) -> Option<Finding> {
         "A server that starts while its {needed} is away exits, and after about {time} systemd stops \
          starting it."
     );
-    Some(context.report(what, &limit.place))
+    Some(context.report(what, &limit.location))
 }

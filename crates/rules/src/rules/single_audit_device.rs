@@ -33,7 +33,7 @@ fn check(context: &Context) -> Option<Finding> {
     };
     Some(
         context
-            .report_at(what, devices.iter().map(|device| device.place.clone()))
+            .report_at(what, devices.iter().map(|device| device.location.clone()))
             .shown_by(Event::AuditBlocked),
     )
 }

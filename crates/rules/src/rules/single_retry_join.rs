@@ -13,11 +13,11 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let mut places: Vec<_> =
+    let mut locations: Vec<_> =
         context.options().nodes.iter().filter_map(|node| node.single_join.clone()).collect();
-    places.dedup();
-    if !places.is_empty() && context.nodes() > 2 {
-        Some(context.report_at(RULE.summary, places))
+    locations.dedup();
+    if !locations.is_empty() && context.nodes() > 2 {
+        Some(context.report_at(RULE.summary, locations))
     } else {
         None
     }

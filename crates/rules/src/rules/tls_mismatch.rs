@@ -25,5 +25,5 @@ fn check(context: &Context) -> Option<Finding> {
         _ => return None,
     };
     let what = format!("{} sends requests {how} TLS, so every one fails.", Wording::of(balancer).name);
-    Some(context.report_at(what, balancer.servers_place.clone()).advising(advice))
+    Some(context.report_at(what, balancer.servers_location.clone()).advising(advice))
 }

@@ -31,5 +31,5 @@ fn check(context: &Context) -> Option<Finding> {
         "The servers may open {wanted} connections, more than PostgreSQL allows, and requests beyond that \
          fail."
     );
-    if limit.value < wanted { Some(context.report(what, &limit.place).with_harm(harm)) } else { None }
+    if limit.value < wanted { Some(context.report(what, &limit.location).with_harm(harm)) } else { None }
 }

@@ -18,9 +18,11 @@ fn check(context: &Context) -> Option<Finding> {
         2 => "Two Raft voters need each other for a quorum, so the loss of either stops the cluster.",
         _ => return None,
     };
-    Some(context.report_at(what, place_of_count(context)))
+    Some(context.report_at(what, location_of_count(context)))
 }
 
-pub fn place_of_count(context: &Context) -> Option<Place> {
-    context.place_of(FactName::Nodes).or_else(|| Some(context.options().nodes.first()?.storage_place.clone()))
+pub fn location_of_count(context: &Context) -> Option<SourceLocation> {
+    context
+        .location_of(FactName::Nodes)
+        .or_else(|| Some(context.options().nodes.first()?.storage_location.clone()))
 }

@@ -19,7 +19,7 @@ fn check(context: &Context) -> Option<Finding> {
         "One zone holds {in_one_zone} of the {nodes} servers, so the cluster stops while that zone is down."
     );
     if nodes > needed && nodes - in_one_zone < needed {
-        Some(context.report_at(what, context.place_of(FactName::Zones)).shown_by(Event::ZoneLost))
+        Some(context.report_at(what, context.location_of(FactName::Zones)).shown_by(Event::ZoneLost))
     } else {
         None
     }

@@ -49,7 +49,7 @@ impl History {
     pub const ELECTION_MAX_S: i64 = 60;
 
     /// Turns the outage of one incident into doubtful time.
-    pub fn doubt(&mut self, index: usize) {
+    pub fn mark_uncertain(&mut self, index: usize) {
         let outage = std::mem::take(&mut self.incidents[index].outage).0;
         self.incidents[index].event.take_if(|event| *event == Event::LeaderHung);
         self.doubtful.0 += outage;
@@ -57,12 +57,12 @@ impl History {
     }
 
     /// Older records call a leader hung for as long as it was not scraped.
-    pub(super) fn doubt_long_hangs(&mut self) {
+    pub(super) fn mark_long_hangs_uncertain(&mut self) {
         let longest = Span::from_secs(Self::ELECTION_MAX_S.unsigned_abs() + self.resolution.0.as_secs());
         let is_long_hang =
             |incident: &Incident| incident.event == Some(Event::LeaderHung) && incident.outage > longest;
         while let Some(index) = self.incidents.iter().position(is_long_hang) {
-            self.doubt(index);
+            self.mark_uncertain(index);
         }
     }
 

@@ -5,7 +5,7 @@
 
 use super::history::History;
 use super::options::Options;
-use crate::Place;
+use crate::SourceLocation;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
@@ -148,13 +148,14 @@ pub struct RoleRecord {
 pub struct Unknown {
     pub path: String,
     /// A clause that can follow "because".
-    pub why: String,
+    #[serde(rename = "why")]
+    pub reason: String,
     /// False if no token could have read it.
     pub can_be_known: bool,
 }
 
-pub fn api_place(path: &str) -> Place {
-    Place { file: path.into(), line: 0 }
+pub fn api_location(path: &str) -> SourceLocation {
+    SourceLocation { file: path.into(), line: 0 }
 }
 
 impl Record {
@@ -168,15 +169,15 @@ impl Record {
 
     pub fn parse(path: &Path, text: &str) -> Result<Self, InputError> {
         let mut record: Self = serde_saphyr::from_str(text).map_err(|error| {
-            let (line, why) = line_and_message(error);
-            let why = if why.contains("deserialize null") { "this key needs a value" } else { &why };
+            let (line, reason) = line_and_message(error);
+            let reason = if reason.contains("deserialize null") { "this key needs a value" } else { &reason };
             InputError::at(
                 path,
                 line as usize,
-                format!("{why}; correct it, or collect again with `assess --cluster`"),
+                format!("{reason}; correct it, or collect again with `assess --cluster`"),
             )
         })?;
-        record.history.iter_mut().for_each(History::doubt_long_hangs);
+        record.history.iter_mut().for_each(History::mark_long_hangs_uncertain);
         Ok(record)
     }
 

@@ -84,10 +84,11 @@ pub fn request_refusal(request: &RequestSpec, names: &Names) -> Option<String> {
         _ => is_ours(&path, names) && !path.starts_with("sys/"),
     };
     let refused_setup = setup_actions(request).into_iter().find(|action| refused(action, names).is_some());
-    let words = if is_allowed { None } else { Some(format!("{} {}", request.method.name(), request.path)) };
-    words.or(refused_setup.map(|action| action.words())).map(|words| {
+    let description =
+        if is_allowed { None } else { Some(format!("{} {}", request.method.name(), request.path)) };
+    description.or(refused_setup.map(|action| action.words())).map(|description| {
         format!(
-            "`{words}` is refused: on an attached cluster, the load reaches only the mounts of the run; let \
+            "`{description}` is refused: on an attached cluster, the load reaches only the mounts of the run; let \
              the path begin with `{{mount}}`, or with `{{prefix}}` and the name of a mount that `setup` \
              creates"
         )

@@ -42,9 +42,9 @@ pub async fn clean_run(
             }
         }
     }
-    let places = [folder.private(), folder.private().join(services::STORAGE_FOLDER)];
-    for place in places.iter().filter(|place| is_plain(place)) {
-        match services::remove_left(place) {
+    let folders = [folder.private(), folder.private().join(services::STORAGE_FOLDER)];
+    for candidate in folders.iter().filter(|candidate| is_plain(candidate)) {
+        match services::remove_left(candidate) {
             Ok(removed) => cleaned.did.extend(removed.map(|path| format!("removed {}", path.display()))),
             Err(error) => cleaned.trouble.push(format!("a database may be left: {error}")),
         }

@@ -5,7 +5,7 @@ use super::hosted_client::provide_secrets;
 use super::process::{Process, command_of};
 use super::recorder::Recorder;
 use super::role::{create_login, role_options};
-use super::setting::{Setting, Trust};
+use super::setting::{ClientEnvironment, Trust};
 use super::watch::LOOK_EVERY;
 use crate::ledger::Ledger;
 use serde_json::json;
@@ -85,7 +85,7 @@ struct Life {
 impl RunningApplication {
     pub async fn prepare(
         spec: &Application,
-        setting: &Setting<'_>,
+        setting: &ClientEnvironment<'_>,
         trust: &Trust,
         services: &[Node],
     ) -> Result<(Arc<Self>, Recorder)> {
@@ -290,12 +290,12 @@ fn local_command(spec: &Application) -> Result<Command> {
     Ok(command)
 }
 
-fn token_ttl(spec: &Application, setting: &Setting) -> Duration {
+fn token_ttl(spec: &Application, setting: &ClientEnvironment) -> Duration {
     spec.approle.token_ttl.unwrap_or(setting.scenario.blueprint.approle.token_ttl).0
 }
 
 /// The token is periodic, because an application without a login could not replace it.
-async fn create_access(spec: &Application, setting: &Setting<'_>) -> Result<TenantAccess> {
+async fn create_access(spec: &Application, setting: &ClientEnvironment<'_>) -> Result<TenantAccess> {
     let operator = setting.operator()?;
     let policy = format!("{}application-{}", setting.prefix, spec.id);
     let rules = provide_secrets(spec.secrets.as_ref(), setting, &operator)

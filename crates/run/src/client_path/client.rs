@@ -2,7 +2,7 @@
 
 use super::process::{Process, Starter, command_of};
 use super::role::{create_login, nodes_with_token, role_options, secret_name};
-use super::setting::{Setting, Trust};
+use super::setting::{ClientEnvironment, Trust};
 use super::watch::{Delivery, Subject, Watch};
 use crate::action::Redactor;
 use serde_json::json;
@@ -25,7 +25,7 @@ const CONFIG: &str = "client.hcl";
 /// Also returns its listener, if it has one.
 pub(super) async fn start(
     client: &RunningClient,
-    setting: &Setting<'_>,
+    setting: &ClientEnvironment<'_>,
     trust: &Trust,
     upstream: &str,
 ) -> Result<(Watch, Option<Node>)> {
@@ -45,13 +45,13 @@ pub(super) async fn start(
         role: "",
         connection,
     };
-    let config = agent_config(client, &at).map_err(|error| error.why)?;
+    let config = agent_config(client, &at).map_err(|error| error.reason)?;
     setting.account.note(client.config.as_ref().map(|file| {
-        let why = match &setting.scenario.deployment.hosts.placement {
-            Placement::Rewritten(why) => why,
+        let reason = match &setting.scenario.deployment.hosts.placement {
+            Placement::Rewritten(reason) => reason,
             _ => "it could get no host of its own",
         };
-        let done = format!("The file was rewritten ({why}): {}.", config.changes.join("; "));
+        let done = format!("The file was rewritten ({reason}): {}.", config.changes.join("; "));
         FileDifference::decisive(done, "its address, login, listeners and templates").in_file(&file.path)
     }));
 
@@ -59,11 +59,11 @@ pub(super) async fn start(
     let nodes = nodes_with_token(setting)?;
     let leader = &nodes[setting.view.followed()];
     let role = role_options(&client.id, &client.approle, setting);
-    let own = create_login(&client.id, setting, leader, role, is_own || config.needs_token).await;
-    let own = own.context("its login cannot be created")?;
-    let mut files = vec![(ROLE_ID_FILE, own.role_id.as_str()), (SECRET_ID_FILE, &own.secret_id)];
+    let login = create_login(&client.id, setting, leader, role, is_own || config.needs_token).await;
+    let login = login.context("its login cannot be created")?;
+    let mut files = vec![(ROLE_ID_FILE, login.role_id.as_str()), (SECRET_ID_FILE, &login.secret_id)];
     if config.needs_token {
-        files.push((LOGIN_TOKEN_FILE, own.token.as_str()));
+        files.push((LOGIN_TOKEN_FILE, login.token.as_str()));
     }
     if !is_own {
         files.push((CONFIG, config.text.as_str()));
@@ -72,7 +72,7 @@ pub(super) async fn start(
 
     let mut command = command_of(&client.program)?;
     let plan = ProgramPlan::new(setting.private, Default::default())?;
-    plan.trusting(Some(trust.ca_file.clone()), None).set_client_env(&mut command, upstream, &own.token);
+    plan.trusting(Some(trust.ca_file.clone()), None).set_client_env(&mut command, upstream, &login.token);
     if is_own {
         command.env("VQ_APPROLE_MOUNT", approle_mount);
         own_program(&mut command, client, setting.keys.mount(), &setting.keys.below_mount(0, &name), &folder);
@@ -89,7 +89,7 @@ pub(super) async fn start(
         _ => Delivery::File(folder.join(SECRET_FILE)),
     };
     let secrets =
-        Credentials { tenants: [&setting.access.tenants[..], &[own]].concat(), ..setting.access.clone() };
+        Credentials { tenants: [&setting.access.tenants[..], &[login]].concat(), ..setting.access.clone() };
     let token_file = folder.join(TOKEN_FILE);
     let starter: Starter = Box::new(move || {
         let _reserved = &ports;
@@ -101,8 +101,12 @@ pub(super) async fn start(
     Ok((Watch::new(&client.id, subject, secret_path, nodes, setting), listener))
 }
 
-pub(super) fn upstream<'a>(route: &Route, setting: &Setting<'a>, services: &'a [Node]) -> Result<&'a Node> {
-    let Setting { nodes, view, .. } = *setting;
+pub(super) fn upstream<'a>(
+    route: &Route,
+    setting: &ClientEnvironment<'a>,
+    services: &'a [Node],
+) -> Result<&'a Node> {
+    let ClientEnvironment { nodes, view, .. } = *setting;
     let found = match route {
         Route::Service(id) => services.iter().find(|service| service.id.as_str() == id),
         Route::Node(id) => nodes.iter().find(|node| node.id == *id),

@@ -30,7 +30,7 @@ pub(crate) use balancer::{NginxBuild, name_balanced_hosts};
 pub use pod_client::{place_clients_in_pods, pod_command};
 pub use pod_starts::PodStarter;
 pub use recorded::Recorded;
-pub use setting::Setting;
+pub use setting::ClientEnvironment;
 
 use application::RunningApplication;
 use futures_util::future::join_all;
@@ -66,7 +66,7 @@ pub struct RunningPath {
 }
 
 impl RunningPath {
-    pub async fn start(setting: &Setting<'_>) -> Result<Self> {
+    pub async fn start(setting: &ClientEnvironment<'_>) -> Result<Self> {
         let wanted = &setting.scenario.deployment.client_path;
         let mut path = Self::default();
         if wanted.is_empty() {
@@ -131,7 +131,7 @@ impl RunningPath {
     async fn start_client(
         &mut self,
         client: &RunningClient,
-        setting: &Setting<'_>,
+        setting: &ClientEnvironment<'_>,
         trust: &setting::Trust,
     ) -> Result<()> {
         let route = client::upstream(&client.route, setting, &self.services)?;
@@ -148,8 +148,8 @@ impl RunningPath {
             return self.watch(watch).await;
         }
         let mut balancers = setting.scenario.deployment.client_path.balancers.iter();
-        let has_balancer =
-            balancers.any(|own| own.id == route.id.as_str() && users_file(&own.kind).is_some());
+        let has_balancer = balancers
+            .any(|balancer| balancer.id == route.id.as_str() && users_file(&balancer.kind).is_some());
         let start = hosted_client::Start { client, setting, trust, route, has_balancer };
         let (mut hosted, watch, service) = start.run(&mut self.watching).await?;
         self.recorders.extend(hosted.recorder.take());
@@ -159,7 +159,7 @@ impl RunningPath {
         Ok(())
     }
 
-    async fn start_pods(&mut self, setting: &Setting<'_>) -> Result<()> {
+    async fn start_pods(&mut self, setting: &ClientEnvironment<'_>) -> Result<()> {
         let setup = PodSetup::start(setting).await.context("no pod of a client can start")?;
         self.pod_hook = Some(setup.hook.clone());
         setup.enable_auth(setting).await?;

@@ -21,7 +21,7 @@ pub(super) struct PodState {
     /// When its init container was first seen to run.
     pub started: Option<Instant>,
     pub has_secret: bool,
-    pub files: Option<Files>,
+    pub files: Option<PodFiles>,
     pub log: String,
     pub exited: Option<String>,
     pub lost: Option<String>,
@@ -30,7 +30,7 @@ pub(super) struct PodState {
 
 /// The latest look of the application container.
 #[derive(Clone)]
-pub(super) struct Files {
+pub(super) struct PodFiles {
     pub secret: String,
     pub token: String,
     pub arrived: Instant,
@@ -57,7 +57,7 @@ impl Pod {
                 state.has_secret = true;
             }
             PodStatus::Files { secret, token } => {
-                state.files = Some(Files { secret, token, arrived: Instant::now() })
+                state.files = Some(PodFiles { secret, token, arrived: Instant::now() })
             }
             PodStatus::Log { text } => state.log = text,
             PodStatus::Exited { how } => state.exited = Some(how),
@@ -88,7 +88,7 @@ impl Pod {
     }
 
     /// The next look of the application container, if one arrives in time.
-    pub async fn next_files(&self, within: Duration) -> Option<Files> {
+    pub async fn next_files(&self, within: Duration) -> Option<PodFiles> {
         let began = Instant::now();
         let mut changes = self.state.subscribe();
         let is_new = |state: &PodState| state.files.as_ref().is_some_and(|files| files.arrived > began);

@@ -1,10 +1,10 @@
 //! Agents as pods of Kubernetes: which clients can be pods, their auth mount and role, and their way to the
 //! servers.
 
-use super::pod_hook::{Account, PodHook};
+use super::pod_hook::{PodAccount, PodHook};
 use super::pod_starts::ClientPods;
 use super::role::{nodes_with_token, role_options, secret_name};
-use super::setting::Setting;
+use super::setting::ClientEnvironment;
 use super::watch::{Subject, Watch};
 use crate::action::Redactor;
 use serde_json::{Value, json};
@@ -60,14 +60,14 @@ pub fn place_clients_in_pods(scenario: &mut Scenario) -> Result<()> {
 /// What the pods of all clients share.
 pub(super) struct PodSetup {
     pub hook: Arc<PodHook>,
-    account: Account,
+    account: PodAccount,
     mount: String,
     /// The options of the Agent's block `vault`.
     connection: Vec<(&'static str, Value)>,
 }
 
 impl PodSetup {
-    pub async fn start(setting: &Setting<'_>) -> Result<Self> {
+    pub async fn start(setting: &ClientEnvironment<'_>) -> Result<Self> {
         let (file, program) = setting.attached.ok_or("the cluster is not in Kubernetes")?;
         let command = pod_command(file).ok_or("the cluster is not in Kubernetes")?;
         let mut files = Vec::new();
@@ -92,7 +92,7 @@ impl PodSetup {
     }
 
     /// The servers review tokens with their own service account, as the charts intend.
-    pub async fn enable_auth(&self, setting: &Setting<'_>) -> Result<()> {
+    pub async fn enable_auth(&self, setting: &ClientEnvironment<'_>) -> Result<()> {
         let mount = &self.mount;
         let operator = &nodes_with_token(setting)?[setting.view.followed()];
         (setting.about_to_make)(&CreatedResource::Auth { path: mount.clone() })?;
@@ -117,7 +117,7 @@ impl PodSetup {
     pub async fn start_client(
         &self,
         client: &RunningClient,
-        setting: &Setting<'_>,
+        setting: &ClientEnvironment<'_>,
     ) -> Result<(Watch, Arc<ClientPods>)> {
         tracing::info!("starting the pod of the client {}", client.id);
         let is_its = |id: &str| matches!(&client.route, Route::Service(wanted) if wanted == id);
@@ -148,7 +148,7 @@ impl PodSetup {
             role: &client.id,
             connection: &connection,
         };
-        let config = agent_config(client, &at).map_err(|error| error.why)?.text;
+        let config = agent_config(client, &at).map_err(|error| error.reason)?.text;
         let folder = setting.folder(&client.id, None, &[("client.hcl", &config)])?;
         let redactor = Redactor::new(setting.access);
         let journal = setting.journal.clone();

@@ -35,7 +35,7 @@ struct Slots {
 }
 
 /// As whom the pods log in.
-pub(super) struct Account {
+pub(super) struct PodAccount {
     pub namespace: String,
     pub name: String,
     pub api_url: String,
@@ -47,7 +47,7 @@ impl PodHook {
         program: &Path,
         log: PathBuf,
         files: Vec<(String, String)>,
-    ) -> Result<(Self, Account)> {
+    ) -> Result<(Self, PodAccount)> {
         let mut shell = Command::new("sh");
         shell.args(["-c", command]).env("VQ_PROGRAM", program).stdin(Stdio::piped()).stdout(Stdio::piped());
         // A Ctrl-C must not end it before it has removed the pods.
@@ -65,7 +65,7 @@ impl PodHook {
             return Err(hook.close().await.err().unwrap_or_else(|| last_words(&hook.log).into()));
         };
         tokio::spawn(dispatch(reports, hook.slots.clone(), hook.log.clone()));
-        Ok((hook, Account { namespace, name: account, api_url }))
+        Ok((hook, PodAccount { namespace, name: account, api_url }))
     }
 
     pub fn create(&self, pod: &Arc<Pod>, config: &str) {

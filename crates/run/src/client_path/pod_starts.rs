@@ -33,9 +33,9 @@ pub(super) struct ClientPods {
     hook: Arc<PodHook>,
     redactor: Redactor,
     journal: Journal,
-    pub own: Arc<Pod>,
+    pub first_pod: Arc<Pod>,
     started: AtomicU32,
-    places: Arc<Semaphore>,
+    slots: Arc<Semaphore>,
     is_ending: watch::Sender<bool>,
 }
 
@@ -60,9 +60,9 @@ impl ClientPods {
         redactor: Redactor,
         journal: Journal,
     ) -> Self {
-        let own = Arc::new(Pod::requested(client, 0, None, &journal));
-        hook.create(&own, &config);
-        let places = Arc::new(Semaphore::new(STARTING_MAX.into()));
+        let first_pod = Arc::new(Pod::requested(client, 0, None, &journal));
+        hook.create(&first_pod, &config);
+        let slots = Arc::new(Semaphore::new(STARTING_MAX.into()));
         Self {
             client: client.to_owned(),
             config,
@@ -70,44 +70,44 @@ impl ClientPods {
             hook,
             redactor,
             journal,
-            own,
+            first_pod,
             started: Default::default(),
-            places,
+            slots,
             is_ending: Default::default(),
         }
     }
 
     /// Waits for the init container of the client's own pod. The error says why no application would start.
     pub async fn first_secret(&self, within: Duration) -> Result<()> {
-        self.until_it_runs(&self.own, FIRST_RUNS_WITHIN).await;
+        self.until_it_runs(&self.first_pod, FIRST_RUNS_WITHIN).await;
         let began = Instant::now();
-        while timeout(Duration::from_secs(1), self.own.until(|state| state.has_secret)).await.is_err() {
+        while timeout(Duration::from_secs(1), self.first_pod.until(|state| state.has_secret)).await.is_err() {
             if began.elapsed() >= within
-                || (began.elapsed() >= FAILS_FOR && !self.errors(&self.own).is_empty())
+                || (began.elapsed() >= FAILS_FOR && !self.errors(&self.first_pod).is_empty())
             {
                 bail!("{}", self.explain("its init container got no secret from a healthy cluster").await);
             }
         }
-        self.own.state().lost.clone().map_or(Ok(()), |reason| Err(reason.into()))
+        self.first_pod.state().lost.clone().map_or(Ok(()), |reason| Err(reason.into()))
     }
 
     /// Removes the client's own pod, and adds the Agent's errors and the place of its log.
     pub async fn explain(&self, what: &str) -> String {
-        self.remove(&self.own).await;
-        let errors = self.errors(&self.own);
+        self.remove(&self.first_pod).await;
+        let errors = self.errors(&self.first_pod);
         let quoted = if errors.is_empty() { String::new() } else { format!(" ({errors})") };
         format!("{what}{quoted}; its output is in private/clients/{}/log{}", self.client, advice(&errors))
     }
 
     /// Whether a pod that started during a fault still exists.
     pub fn are_starting(&self) -> bool {
-        self.places.available_permits() < STARTING_MAX.into()
+        self.slots.available_permits() < STARTING_MAX.into()
     }
 
     /// Gives up the pods that still wait.
     pub async fn end_starts(&self) {
         self.is_ending.send_replace(true);
-        let _ = self.places.acquire_many(STARTING_MAX.into()).await;
+        let _ = self.slots.acquire_many(STARTING_MAX.into()).await;
     }
 
     /// The last errors in the Agent's log, without secrets.
@@ -123,13 +123,13 @@ impl ClientPods {
     }
 
     async fn keep_starting(self: Arc<Self>, fault: String) {
-        while let Ok(place) = self.places.clone().acquire_owned().await {
+        while let Ok(slot) = self.slots.clone().acquire_owned().await {
             let number = self.started.fetch_add(1, Ordering::Relaxed) + 1;
             let pods = self.clone();
             let pod = Pod::requested(&self.client, number, Some(&fault), &self.journal);
             tokio::spawn(async move {
                 pods.follow(Arc::new(pod)).await;
-                drop(place);
+                drop(slot);
             });
             sleep(START_EVERY).await;
         }

@@ -1,6 +1,6 @@
 //! The role and the secret that each client gets.
 
-use super::setting::Setting;
+use super::setting::ClientEnvironment;
 use serde_json::{Value, json};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::TenantAccess;
@@ -13,14 +13,14 @@ pub(super) fn secret_name(client: &RunningClient) -> String {
 }
 
 /// With the operator's token, in the order of the view.
-pub(super) fn nodes_with_token(setting: &Setting) -> Result<Vec<Client>> {
+pub(super) fn nodes_with_token(setting: &ClientEnvironment) -> Result<Vec<Client>> {
     let nodes = setting.nodes.iter().map(|node| Client::new(&node.endpoint));
     nodes.map(|client| Ok(client?.with_token(&setting.access.root_token))).collect()
 }
 
 /// The role has the policies of the first tenant. If load goes through the client, it has those of all
 /// tenants, because the client may replace their tokens with its own.
-pub(super) fn role_options(id: &str, own: &ClientRole, setting: &Setting) -> Value {
+pub(super) fn role_options(id: &str, role: &ClientRole, setting: &ClientEnvironment) -> Value {
     let scenario = setting.scenario;
     let prefix = setting.prefix;
     let approle = &scenario.blueprint.approle;
@@ -28,7 +28,7 @@ pub(super) fn role_options(id: &str, own: &ClientRole, setting: &Setting) -> Val
     let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });
     let policies = tenants.flat_map(|tenant| tenant_policies(approle, prefix, &tenant.tenant_id));
     let mut body = json!({ "token_policies": Vec::from_iter(policies) });
-    let mut options = own.clone();
+    let mut options = role.clone();
     options
         .token_ttl
         .get_or_insert(approle.token_ttl.min(options.token_max_ttl.unwrap_or(approle.token_ttl)));
@@ -41,7 +41,7 @@ pub(super) fn role_options(id: &str, own: &ClientRole, setting: &Setting) -> Val
 /// The token comes from another secret id, which leaves all uses to the client.
 pub(super) async fn create_login(
     id: &str,
-    setting: &Setting<'_>,
+    setting: &ClientEnvironment<'_>,
     operator: &Client,
     options: Value,
     with_token: bool,

@@ -19,7 +19,7 @@ use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::{Journal, RecordError, put_whole};
 use vaultquake_model::{AttachFile, NodeId, Scenario};
 
-pub struct Setting<'a> {
+pub struct ClientEnvironment<'a> {
     pub scenario: &'a Scenario,
     pub nodes: &'a [Node],
     /// The services of an attached cluster.
@@ -63,7 +63,7 @@ impl Trust {
     }
 }
 
-impl Setting<'_> {
+impl ClientEnvironment<'_> {
     pub(super) fn operator(&self) -> Result<Client> {
         Ok(Client::new(&self.nodes[self.view.followed()].endpoint)?.with_token(&self.access.root_token))
     }
@@ -87,8 +87,8 @@ impl Setting<'_> {
             }
             _ => {
                 let ca = RunCa::create(&folder)?;
-                let own = ca.issue("balancer", Ipv4Addr::LOCALHOST.into())?;
-                (ca.ca_file(), [own.cert_file, own.key_file])
+                let certificate = ca.issue("balancer", Ipv4Addr::LOCALHOST.into())?;
+                (ca.ca_file(), [certificate.cert_file, certificate.key_file])
             }
         };
         Ok(Trust { ca_file, identity: [fs::read(&files[0])?, fs::read(&files[1])?].concat() })

@@ -2,7 +2,7 @@
 
 use super::pod_starts::ClientPods;
 use super::process::{Process, Starter};
-use super::setting::Setting;
+use super::setting::ClientEnvironment;
 use serde_json::json;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
@@ -55,11 +55,11 @@ pub(super) struct Watch {
     view: Arc<ClusterView>,
     keys: Arc<Keyspace>,
     journal: Journal,
-    seen: Mutex<Seen>,
+    seen: Mutex<WatchState>,
 }
 
 #[derive(Default)]
-struct Seen {
+struct WatchState {
     /// Every value that was sent, by its number.
     values: Vec<String>,
     /// The number of each acknowledged value, and when it was sent.
@@ -82,7 +82,7 @@ enum Content {
     NoValue,
 }
 
-impl Seen {
+impl WatchState {
     fn identify(&self, text: &str, keys: &Keyspace) -> Content {
         match self.values.iter().rposition(|value| text.contains(value)) {
             Some(number) => Content::Written(number as u32),
@@ -98,7 +98,7 @@ impl Watch {
         subject: Subject,
         secret_path: String,
         nodes: Vec<Client>,
-        setting: &Setting,
+        setting: &ClientEnvironment,
     ) -> Self {
         let view = setting.view.clone();
         let keys = setting.keys.clone();
@@ -157,7 +157,7 @@ impl Watch {
         let is_silent = match &self.subject {
             Subject::Process { .. } => false,
             Subject::Pod(pods) => {
-                pods.own.state().files.as_ref().is_none_or(|it| it.arrived.elapsed() > REQUEST_WITHIN)
+                pods.first_pod.state().files.as_ref().is_none_or(|it| it.arrived.elapsed() > REQUEST_WITHIN)
             }
         };
         let token = self.seen.lock().unwrap().token.clone();
@@ -171,7 +171,7 @@ impl Watch {
             };
         }
         if let Subject::Pod(pods) = &self.subject {
-            pods.remove(&pods.own).await;
+            pods.remove(&pods.first_pod).await;
         }
         let silence =
             if is_silent { Some("the files in its pod could no longer be read".to_owned()) } else { None };
@@ -233,7 +233,7 @@ impl Watch {
             self.look_at_client();
             let text = match &self.subject {
                 Subject::Process { delivery, .. } => self.delivered_text(delivery).await,
-                Subject::Pod(pods) => match pods.own.next_files(REQUEST_WITHIN).await {
+                Subject::Pod(pods) => match pods.first_pod.next_files(REQUEST_WITHIN).await {
                     Some(files) => Some(files.secret),
                     // Nothing is known about this time, so it widens the interval of the next delivery.
                     None => continue,
@@ -262,7 +262,7 @@ impl Watch {
     fn look_at_client(&self) {
         let token = match &self.subject {
             Subject::Process { token_file, .. } => file(token_file),
-            Subject::Pod(pods) => pods.own.state().files.as_ref().map(|files| files.token.clone()),
+            Subject::Pod(pods) => pods.first_pod.state().files.as_ref().map(|files| files.token.clone()),
         };
         // A file that is being written may hold only the beginning of a token.
         let token = token.map(|text| text.trim().to_owned()).filter(|text| is_token(text));
@@ -286,20 +286,20 @@ impl Watch {
     pub fn exit(&self) -> Option<String> {
         match &self.subject {
             Subject::Process { process, .. } => process.lock().unwrap().ended(),
-            Subject::Pod(pods) => pods.own.state().exited.clone(),
+            Subject::Pod(pods) => pods.first_pod.state().exited.clone(),
         }
     }
 
     pub fn errors(&self) -> String {
         match &self.subject {
             Subject::Process { process, .. } => process.lock().unwrap().errors(),
-            Subject::Pod(pods) => pods.errors(&pods.own),
+            Subject::Pod(pods) => pods.errors(&pods.first_pod),
         }
     }
 
     fn why_unwatched(&self) -> Option<String> {
         let Subject::Pod(pods) = &self.subject else { return None };
-        pods.own.state().lost.clone()
+        pods.first_pod.state().lost.clone()
     }
 
     async fn delivered_text(&self, delivery: &Delivery) -> Option<String> {
@@ -313,7 +313,7 @@ impl Watch {
         Some(response.body["data"].to_string())
     }
 
-    fn record_foreign(&self, seen: &mut Seen) {
+    fn record_foreign(&self, seen: &mut WatchState) {
         seen.foreign_values += 1;
         if seen.foreign_values <= ForeignResponse::RECORDED_MAX {
             let response =
@@ -341,7 +341,8 @@ mod tests {
     fn the_value_of_another_secret_is_foreign_and_half_a_value_is_not() {
         let keys =
             Keyspace::new(KeyspacePlan { shared: 1, cas: 0 }, "kv".into(), Vec::new(), "canary".into());
-        let seen = Seen { values: vec![keys.fresh_value(), keys.fresh_value()], ..Seen::default() };
+        let seen =
+            WatchState { values: vec![keys.fresh_value(), keys.fresh_value()], ..WatchState::default() };
         let identify = |value: &str| seen.identify(&format!("api_secret={value}"), &keys);
         assert_eq!(identify(&seen.values[1]), Content::Written(1));
         assert_eq!(identify(&keys.fresh_value()), Content::Foreign);

@@ -52,11 +52,11 @@ impl FaultContext {
         let started = loop {
             starts.push(began.elapsed());
             let was_away = self.is_key_away();
-            let mut words = Vec::new();
+            let mut log_tail = Vec::new();
             let started = match self.start_process(node).await {
                 Ok(started) => started,
                 Err(ClusterError::Ended { how, said, .. }) => {
-                    words = said;
+                    log_tail = said;
                     how
                 }
                 // Another program was faster, or the process has not exited yet.
@@ -74,7 +74,8 @@ impl FaultContext {
                 }
                 Look::Ended(how) => {
                     seen.was_running = false;
-                    let exit = exit_reason(&words).map_or(how.clone(), |words| format!("{how}: {words}"));
+                    let exit =
+                        exit_reason(&log_tail).map_or(how.clone(), |reason| format!("{how}: {reason}"));
                     seen.exit.get_or_insert(exit.clone());
                     exits = if was_away || self.is_key_away() { 0 } else { exits + 1 };
                     let waited = if exits >= EXITS_MAX && self.owns_nodes() {

@@ -136,8 +136,8 @@ async fn certificate_before(context: &FaultContext, node: &NodeId) -> Result<Str
     let seen = look(context, node).await.map_err(|error| not_done(error.to_string()))?;
     match (seen.ended, seen.certificate) {
         (HandshakeOutcome::Answered { .. }, Some(certificate)) => Ok(short(&certificate)),
-        (HandshakeOutcome::Refused { why, .. }, _) => {
-            Err(not_done(format!("the handshake with {node} failed before the fault: {why}")))
+        (HandshakeOutcome::Refused { why: reason, .. }, _) => {
+            Err(not_done(format!("the handshake with {node} failed before the fault: {reason}")))
         }
         (HandshakeOutcome::Answered { .. }, None) => Err(not_done(format!("{node} shows no certificate"))),
     }
@@ -188,9 +188,9 @@ fn check_handshake(seen: &Handshake, given: &str, validity: Validity) -> Result<
     }
     match (&seen.ended, validity) {
         (HandshakeOutcome::Answered { .. }, Validity::Now) => Ok(String::new()),
-        (HandshakeOutcome::Refused { expired: true, why }, Validity::Over) => Ok(why.clone()),
-        (HandshakeOutcome::Refused { why, .. }, _) => {
-            Err(format!("it shows the new certificate, but the handshake fails: {why}"))
+        (HandshakeOutcome::Refused { expired: true, why: reason }, Validity::Over) => Ok(reason.clone()),
+        (HandshakeOutcome::Refused { why: reason, .. }, _) => {
+            Err(format!("it shows the new certificate, but the handshake fails: {reason}"))
         }
         (HandshakeOutcome::Answered { .. }, Validity::Over) => {
             Err("it shows the expired certificate, but clients still accept it".into())

@@ -151,7 +151,7 @@ impl JointFault for ForceRestore {
 /// A restored standby calls the leader that the snapshot names. Vault shuts down if that one does not know
 /// it.
 async fn first_removal(context: &FaultContext, nodes: &[NodeId]) -> FaultError {
-    const WHY: &str =
+    const REASON: &str =
         "it shut down as `removed_from_cluster`, while the cluster of the snapshot was within its reach";
     loop {
         for node in nodes {
@@ -163,12 +163,12 @@ async fn first_removal(context: &FaultContext, nodes: &[NodeId]) -> FaultError {
             {
                 let failure = RecoveryFailure {
                     node: node.clone(),
-                    why: WHY.to_owned(),
+                    why: REASON.to_owned(),
                     ended: None,
                     said: Vec::new(),
                 };
                 context.journal.write(Event::StaysDown(failure));
-                return FaultError::Failed(format!("{node}: {WHY}"));
+                return FaultError::Failed(format!("{node}: {REASON}"));
             }
         }
         tokio::time::sleep(REMOVAL_EVERY).await;

@@ -44,24 +44,24 @@ impl NodeFault for Rekey {
         let shares =
             json!({ "secret_shares": before.unseal_keys.len(), "secret_threshold": before.threshold });
         let mut begun = None;
-        for place in REKEYS_AT {
-            let response = operator.call(Method::PUT, &format!("{place}/init"), Some(&shares)).await?;
+        for endpoint in REKEYS_AT {
+            let response = operator.call(Method::PUT, &format!("{endpoint}/init"), Some(&shares)).await?;
             if !matches!(response.status, 404 | 405) {
-                begun = Some((place, unless_refused(response, node, place)?));
+                begun = Some((endpoint, unless_refused(response, node, endpoint)?));
                 break;
             }
         }
         let unknown =
             || FaultError::NotApplicable(format!("{node} does not support the replacement of key shares"));
-        let (place, response) = begun.ok_or_else(unknown)?;
+        let (endpoint, response) = begun.ok_or_else(unknown)?;
         let nonce = part(&response.body, "nonce").as_str().unwrap_or_default().to_owned();
         let mut last = Value::Null;
         let mut at_ms = context.journal.now_ms();
         for key in before.unseal_keys.iter().take(before.threshold) {
             at_ms = context.journal.now_ms();
             let body = json!({ "key": key, "nonce": nonce });
-            let response = operator.call(Method::PUT, &format!("{place}/update"), Some(&body)).await?;
-            last = unless_refused(response, node, place)?.body;
+            let response = operator.call(Method::PUT, &format!("{endpoint}/update"), Some(&body)).await?;
+            last = unless_refused(response, node, endpoint)?.body;
         }
         let keys = part(&last, "keys_base64").as_array().into_iter().flatten();
         let keys: Vec<String> = keys.filter_map(|key| key.as_str().map(str::to_owned)).collect();
@@ -78,7 +78,7 @@ impl NodeFault for Rekey {
             ..Credentials::clone(&before)
         })?;
         let evidence = format!(
-            "{node} accepted {threshold} shares at {place} and returned {shares} new ones {took_ms:.0} ms \
+            "{node} accepted {threshold} shares at {endpoint} and returned {shares} new ones {took_ms:.0} ms \
              after the last"
         );
         Ok(Applied { at_ms, evidence })

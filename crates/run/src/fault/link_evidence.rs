@@ -8,7 +8,7 @@ use vaultquake_model::{DelayMs, Impairment, LinkMap, NodeId, Party, Share, bail}
 
 /// One direction between two nodes: from, to.
 pub type Direction = (NodeId, NodeId);
-pub type Sightings = BTreeMap<Direction, LinkSighting>;
+pub type Observations = BTreeMap<Direction, LinkSighting>;
 
 /// The median delay may differ from the requested one by this much, or by [`DELAY_SHARE`] of it if that is
 /// more.
@@ -27,7 +27,7 @@ pub fn requested_impairment(map: &LinkMap, (from, to): &Direction) -> Impairment
     map.between(&Party::Node(from.clone()), &Party::Node(to.clone()))
 }
 
-pub fn add(total: &mut Sightings, round: Sightings) {
+pub fn add(total: &mut Observations, round: Observations) {
     for (way, seen) in round {
         let sum = total.entry(way).or_default();
         sum.sent += seen.sent;
@@ -45,13 +45,13 @@ pub fn delay_ms(seen: &LinkSighting) -> Option<DelayMs> {
 }
 
 /// Whether a packet arrived where everything is cut. Further packets cannot change that result.
-pub fn leaks(map: &LinkMap, seen: &Sightings) -> bool {
+pub fn leaks(map: &LinkMap, seen: &Observations) -> bool {
     seen.iter().any(|(way, seen)| requested_impairment(map, way).cut.is_some() && seen.arrived > 0)
 }
 
 /// Whether the network is in the state that `map` describes. `before` holds the results without the fault.
 /// Returns the evidence, or the difference as the error.
-pub fn shows(map: &LinkMap, before: &Sightings, seen: &Sightings) -> Result<String> {
+pub fn shows(map: &LinkMap, before: &Observations, seen: &Observations) -> Result<String> {
     let mut cut = Sum::default();
     let mut open = Sum::default();
     let mut slow = Vec::new();
@@ -180,7 +180,7 @@ mod tests {
     }
 
     /// The results for each direction, with 100 packets each.
-    fn seen(link: impl Fn(&str, &str) -> (u32, f64)) -> Sightings {
+    fn seen(link: impl Fn(&str, &str) -> (u32, f64)) -> Observations {
         let sighting = |(from, to): Direction| {
             let (arrived, delay) = link(from.as_str(), to.as_str());
             let delays_ms = vec![delay; arrived as usize];
@@ -195,9 +195,9 @@ mod tests {
         let before = seen(|_, _| (100, 0.1));
         let isolated = |from: &str, to: &str| from == "n1" || to == "n1";
         let found = shows(&map, &before, &seen(|a, b| if isolated(a, b) { (0, 0.0) } else { (100, 0.1) }));
-        let words = "0 of 400 packets arrived in 4 directions that are cut, all 200 arrived in 2 directions \
+        let expected = "0 of 400 packets arrived in 4 directions that are cut, all 200 arrived in 2 directions \
                      that are open";
-        assert_eq!(found.unwrap(), words);
+        assert_eq!(found.unwrap(), expected);
         let leak = seen(|a, b| if isolated(a, b) { ((a == "n3").into(), 0.1) } else { (100, 0.1) });
         let reason = shows(&map, &before, &leak).unwrap_err();
         assert!(

@@ -118,13 +118,13 @@ impl NodeFault for OneLost {
 /// surviving members, and are started and unsealed.
 async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, FaultError> {
     let began = Instant::now();
-    let places = left.iter().map(|node| context.store(&node.id)).collect::<Result<Vec<_>, _>>()?;
+    let stores = left.iter().map(|node| context.store(&node.id)).collect::<Result<Vec<_>, _>>()?;
     for node in left {
         context.cluster.signal(&node.id, Signal::Stop).await?;
     }
-    for place in &places {
-        place.write_recovery_file(&places).map_err(|error| {
-            FaultError::Failed(format!("cannot write {}: {error}", place.recovery_file().display()))
+    for store in &stores {
+        store.write_recovery_file(&stores).map_err(|error| {
+            FaultError::Failed(format!("cannot write {}: {error}", store.recovery_file().display()))
         })?;
     }
     for node in left {
@@ -133,8 +133,8 @@ async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, Fault
     }
     let leader = leader_among(context, left).await?;
     // The server deletes the file after it has applied it.
-    if let Some(place) = places.iter().find(|place| place.recovery_file().exists()) {
-        return Err(FaultError::Failed(format!("{} did not accept its recovery file", place.node)));
+    if let Some(store) = stores.iter().find(|store| store.recovery_file().exists()) {
+        return Err(FaultError::Failed(format!("{} did not accept its recovery file", store.node)));
     }
     let operator = context.operator(&leader.id)?;
     let peers = peers(&operator).await?;

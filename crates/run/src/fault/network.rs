@@ -1,7 +1,7 @@
 //! Faults of the network: cuts of every shape, and links that are slow, lossy or limited in bandwidth. The
 //! state of the whole network is set at once. Probe packets check it before, during and after the fault.
 
-use super::link_evidence::{Sightings, add, delay_ms, leaks, requested_impairment, shows, ways};
+use super::link_evidence::{Observations, add, delay_ms, leaks, requested_impairment, shows, ways};
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
 use futures_util::future::join_all;
 use std::sync::Mutex;
@@ -50,7 +50,7 @@ impl JointFault for Link {
             return untouched(format!("there is no link to disturb among {} nodes", all.len()));
         }
         let before = match network
-            .proven(ProbeWhen::Before, &LinkMap::default(), &Sightings::new(), ROUNDS_MAX)
+            .proven(ProbeWhen::Before, &LinkMap::default(), &Observations::new(), ROUNDS_MAX)
             .await
         {
             Ok((_, seen)) => seen,
@@ -84,7 +84,7 @@ impl JointFault for Link {
         let network = Network { context, id, links, between: fault.between };
         set(&context.journal, id, links, &LinkMap::default()).await?;
         let (seen, _) =
-            network.proven(ProbeWhen::After, &LinkMap::default(), &Sightings::new(), ROUNDS_MAX).await?;
+            network.proven(ProbeWhen::After, &LinkMap::default(), &Observations::new(), ROUNDS_MAX).await?;
         let clients = network.clients_see(fault, nodes, true).await?;
         for node in nodes {
             context.cluster.healed(node)?;
@@ -177,13 +177,13 @@ impl Network<'_> {
         &self,
         when: ProbeWhen,
         map: &LinkMap,
-        before: &Sightings,
+        before: &Observations,
         rounds: usize,
-    ) -> Result<(String, Sightings)> {
+    ) -> Result<(String, Observations)> {
         if !self.between.peers() {
             return Ok(Default::default());
         }
-        let mut total = Sightings::new();
+        let mut total = Observations::new();
         let mut shown = Err("no packet was sent".into());
         for _ in 0..rounds {
             let round = self.probe().await?;
@@ -213,10 +213,10 @@ impl Network<'_> {
             };
             self.context.journal.write(event);
         }
-        shown.map(|words| (words, total))
+        shown.map(|evidence| (evidence, total))
     }
 
-    async fn probe(&self) -> Result<Sightings, ClusterError> {
+    async fn probe(&self) -> Result<Observations, ClusterError> {
         let ways = ways(&self.context.view.running());
         let probes = ways.iter().map(|(from, to)| self.links.probe(from, to));
         let seen: Result<Vec<_>, _> = join_all(probes).await.into_iter().collect();
@@ -231,13 +231,13 @@ impl Network<'_> {
             let what = if reach { "reachable for clients" } else { "unreachable for clients" };
             let fits = |role| (role != Role::Unreachable) == reach;
             let looking = self.context.wait_for_role(&node, SEEN_WITHIN, what, fits);
-            let words = if reach {
+            let evidence = if reach {
                 // By then packets have shown that the network is restored.
                 self.context.or_record_not_back(&node, looking).await
             } else {
                 looking.await
             };
-            seen.push(format!("{node} {}", words?));
+            seen.push(format!("{node} {}", evidence?));
         }
         Ok(seen.join(", "))
     }

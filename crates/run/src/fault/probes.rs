@@ -78,8 +78,8 @@ impl FaultContext {
             }
             let restarting = server.restarting.lock().await;
             server.failed_probe.store(true, Ordering::Relaxed);
-            let why = probed.failure.clone().unwrap_or_default();
-            self.journal.write(Event::RestartedByProbe { node: id.clone(), why });
+            let reason = probed.failure.clone().unwrap_or_default();
+            self.journal.write(Event::RestartedByProbe { node: id.clone(), why: reason });
             if timeout(probe.grace.0, self.cluster.signal(id, Signal::Stop)).await.is_err() {
                 // It may have ended at this moment.
                 let _ = self.cluster.signal(id, Signal::Kill).await;

@@ -61,7 +61,7 @@ impl FaultContext {
         let restarts = nodes.iter().map(|node| async move {
             let ended = match self.cluster.signal(node, Signal::Kill).await {
                 Ok(killed) => killed.evidence,
-                Err(ClusterError::NotApplicable(why)) => why,
+                Err(ClusterError::NotApplicable(reason)) => reason,
                 Err(error) => return Err(FaultError::from(error)),
             };
             Ok(format!("{node} needed a forced restart: {ended}; {}", self.start_and_unseal(node).await?))
@@ -79,9 +79,9 @@ impl FaultContext {
         }
     }
 
-    pub(super) fn not_back(&self, node: &NodeId, why: String, ended: Option<String>) {
+    pub(super) fn not_back(&self, node: &NodeId, reason: String, ended: Option<String>) {
         let said = self.cluster.files(node).last_words();
-        self.journal.write(Event::NotBack(RecoveryFailure { node: node.clone(), why, ended, said }));
+        self.journal.write(Event::NotBack(RecoveryFailure { node: node.clone(), why: reason, ended, said }));
     }
 }
 

@@ -74,8 +74,8 @@ fn first_logged(
     let mut log = BufReader::new(File::open(context.cluster.files(node).log.ok_or("the node has no log")?)?);
     log.seek(SeekFrom::Start(start))?;
     for line in log.split(b'\n') {
-        if let Some(words) = find(&String::from_utf8_lossy(&line?)) {
-            return Ok(Some(words.to_owned()));
+        if let Some(phrase) = find(&String::from_utf8_lossy(&line?)) {
+            return Ok(Some(phrase.to_owned()));
         }
     }
     Ok(None)
@@ -100,7 +100,7 @@ fn damage_in(line: &str) -> Option<&'static str> {
     let line = line.to_lowercase();
     WORDS
         .into_iter()
-        .find(|words| line.contains(words) && (line.contains("error") || line.contains("warn")))
+        .find(|phrase| line.contains(phrase) && (line.contains("error") || line.contains("warn")))
         .map(str::trim)
 }
 

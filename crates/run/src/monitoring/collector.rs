@@ -25,8 +25,8 @@ pub fn collect(
     relays: &mut Vec<Relay>,
 ) -> Result<Vec<(String, String)>> {
     let mut clients = Vec::new();
-    for (own, node) in hosted.nodes.iter().zip(nodes) {
-        let open = open_listener(hosted, own, relays)?;
+    for (hosted_node, node) in hosted.nodes.iter().zip(nodes) {
+        let open = open_listener(hosted, hosted_node, relays)?;
         clients.push(Client::new(open.as_ref().unwrap_or(&node.endpoint))?.without_quota_wait());
     }
     let clients = Arc::<[Client]>::from(clients);
@@ -45,13 +45,13 @@ pub fn collect(
 /// One that serves metrics without a token.
 fn open_listener(hosted: &HostedNodes, node: &SiteNode, relays: &mut Vec<Relay>) -> Result<Option<Endpoint>> {
     let open = node.config.listeners().into_iter().find(|listener| {
-        listener.body.all("telemetry").iter().any(|own| own.is_on("unauthenticated_metrics_access"))
+        listener.body.all("telemetry").iter().any(|stanza| stanza.is_on("unauthenticated_metrics_access"))
             && listener.text("proxy_protocol_behavior").is_none()
     });
     let Some((at, open)) = open.and_then(|open| Some((open.address()?, open))) else { return Ok(None) };
     let host = node.process.host.clone();
     let by_name = if at.is_loopback() { Ipv4Addr::LOCALHOST.into() } else { host.address };
-    let address = at.host.parse().ok().filter(|own: &IpAddr| !own.is_unspecified()).unwrap_or(by_name);
+    let address = at.host.parse().ok().filter(|ip: &IpAddr| !ip.is_unspecified()).unwrap_or(by_name);
     let to = SocketAddr::new(address, at.port.unwrap_or(8200));
     let from = if at.is_loopback() || to.is_ipv6() { host } else { hosted.front.clone() };
     let listener = TcpListener::bind("127.0.0.1:0")?;

@@ -149,7 +149,9 @@ fn matchers(selector: &str, is_wanted: impl Fn(&str) -> bool) -> String {
     let inner = selector.split_once('{').map_or("", |(_, inner)| inner);
     let parts: Vec<_> = inner.split_inclusive(['"', '\'', '`']).collect();
     let all = parts.chunks_exact(2).map(|pair| pair.concat().trim_start_matches([',', ' ', '\n']).to_owned());
-    all.filter(|own| own.split(['=', '!', ' ']).next().is_some_and(&is_wanted)).collect::<Vec<_>>().join(",")
+    all.filter(|label| label.split(['=', '!', ' ']).next().is_some_and(&is_wanted))
+        .collect::<Vec<_>>()
+        .join(",")
 }
 
 #[cfg(test)]

@@ -60,8 +60,8 @@ impl Jobs {
     }
 
     pub fn see_only_leader(&self) -> bool {
-        let mut own = self.scrape_configs.iter().filter(|job| job.len() > 1);
-        self.discover() && own.all(|job| job.get(NODES).is_some_and(|found| found[0]["only_leader"] == true))
+        let mut jobs = self.scrape_configs.iter().filter(|job| job.len() > 1);
+        self.discover() && jobs.all(|job| job.get(NODES).is_some_and(|found| found[0]["only_leader"] == true))
     }
 
     pub fn place(
@@ -136,10 +136,10 @@ impl Placing<'_> {
         for key in ["/bearer_token", "/authorization/credentials"] {
             if let Some(path) = job.pointer(&format!("{key}_file")).and_then(Value::as_str) {
                 self.host.files.write(path, token)?;
-            } else if let Some(Value::String(own)) = job.pointer_mut(key)
-                && !own.starts_with('/')
+            } else if let Some(Value::String(text)) = job.pointer_mut(key)
+                && !text.starts_with('/')
             {
-                *own = token.to_owned();
+                *text = token.to_owned();
             } else {
                 continue;
             }
@@ -165,15 +165,15 @@ impl Placing<'_> {
         let expected = first.config.texts("leader_tls_servername");
         if let Some(name) = job["tls_config"]["server_name"].as_str()
             && self.hosted.site.network.find(name).is_none()
-            && !expected.iter().any(|own| own == name)
+            && !expected.iter().any(|candidate| candidate == name)
         {
             let is_related = first
                 .process
                 .host
                 .names()
                 .iter()
-                .filter_map(|own| domain(own))
-                .any(|own| name.ends_with(own));
+                .filter_map(|host_name| domain(host_name))
+                .any(|domain_name| name.ends_with(domain_name));
             let is_doubtful = job["static_configs"].is_array() && !(is_related && expected.is_empty());
             self.note(
                 is_doubtful,
@@ -207,7 +207,7 @@ impl Placing<'_> {
     fn resolve_targets(&mut self, job: &mut Value) -> Result<()> {
         let Ok(groups) = Vec::<Group>::deserialize(&job["static_configs"]) else { return Ok(()) };
         let listed: Vec<_> =
-            groups.iter().flat_map(|group| group.targets.iter().map(move |own| (own, group))).collect();
+            groups.iter().flat_map(|group| group.targets.iter().map(move |target| (target, group))).collect();
         let host_of = |target: &str| Address::parse(target).map(|at| at.host).unwrap_or_default();
         let hosts: Vec<_> = listed.iter().map(|(target, _)| host_of(target)).collect();
         let found = meanings(&hosts, &self.names(), &self.hosted.front.names());
@@ -230,7 +230,7 @@ impl Placing<'_> {
                         "whether it is",
                     );
                 }
-                Meaning::Entrance => self.lead_to_entrance(job, labels, name)?,
+                Meaning::Ingress => self.lead_to_ingress(job, labels, name)?,
                 Meaning::Surplus => {
                     self.note(
                         true,
@@ -257,7 +257,7 @@ impl Placing<'_> {
         Ok(())
     }
 
-    fn lead_to_entrance(&mut self, job: &mut Value, labels: &mut Value, name: &String) -> Result<()> {
+    fn lead_to_ingress(&mut self, job: &mut Value, labels: &mut Value, name: &String) -> Result<()> {
         let front = &self.hosted.front;
         if self.balancer().is_some() && !name.starts_with("active.") {
             if !front.names().contains(name) {

@@ -19,7 +19,7 @@ pub enum Meaning {
         is_doubtful: bool,
     },
     /// The cluster as a whole.
-    Entrance,
+    Ingress,
     /// All nodes are targets under other names.
     Surplus,
     Nothing,
@@ -33,7 +33,7 @@ pub fn meanings(hosts: &[String], nodes: &[Names], front: &[String]) -> Vec<Mean
         let alike = nodes.iter().position(|node| node.all.iter().any(is_alike));
         match (nodes.iter().position(|node| node.all.contains(host)), alike) {
             (Some(node), _) => Meaning::Node(node),
-            _ if front.contains(host) => Meaning::Entrance,
+            _ if front.contains(host) => Meaning::Ingress,
             (_, Some(node)) => {
                 let is_doubtful = hosts.iter().any(|other| domain(other) != domain(host));
                 Meaning::Assumed { node, is_doubtful }
@@ -43,13 +43,13 @@ pub fn meanings(hosts: &[String], nodes: &[Names], front: &[String]) -> Vec<Mean
     };
     let mut found: Vec<_> = hosts.iter().map(by_name).collect();
     let mut free: Vec<_> =
-        (0..nodes.len()).filter(|index| found.iter().all(|own| own.node() != Some(*index))).collect();
+        (0..nodes.len()).filter(|index| found.iter().all(|meaning| meaning.node() != Some(*index))).collect();
     let knows_none = free.len() == nodes.len();
     for (meaning, host) in found.iter_mut().zip(hosts).filter(|(meaning, _)| **meaning == Meaning::Nothing) {
         let has_rival =
             |node: usize| nodes[node].given.iter().any(|name| is_address(name) == is_address(host));
         *meaning = match free.iter().position(|node| knows_none || !has_rival(*node)) {
-            _ if hosts.len() == 1 && nodes.len() > 1 => Meaning::Entrance,
+            _ if hosts.len() == 1 && nodes.len() > 1 => Meaning::Ingress,
             Some(position) => {
                 let node = free.remove(position);
                 let is_odd = hosts.iter().any(|other| domain(other) != domain(host));
@@ -88,6 +88,6 @@ mod tests {
         assert_eq!(of("a b"), both(false));
         assert_eq!(of("10.0.0.1 10.0.1.1"), both(false));
         assert_eq!(of("a.corp b.corp c.corp")[2], Surplus);
-        assert_eq!(of("vault.corp"), [Entrance]);
+        assert_eq!(of("vault.corp"), [Ingress]);
     }
 }

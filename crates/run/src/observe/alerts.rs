@@ -133,7 +133,9 @@ async fn watch(
                 {
                     // Prometheus needs seconds to drop a target, which is longer than a scaled rule waits.
                     let index = |instance: &str| view.ids().iter().position(|id| id.as_str() == instance);
-                    now.retain(|alert| index(&alert.instance).is_none_or(|own| Some(own) == leader));
+                    now.retain(|alert| {
+                        index(&alert.instance).is_none_or(|candidate| Some(candidate) == leader)
+                    });
                 }
                 let now = by_name(now);
                 if asked_ms - began_ms >= SETTLED_MS {
@@ -166,14 +168,15 @@ async fn watch(
         && let Some(review) = &sources.review
     {
         for rule in &rules {
-            let mut own = early.iter().flatten().filter(|(key, _)| key.0 == rule.alert);
+            let mut early_firings = early.iter().flatten().filter(|(key, _)| key.0 == rule.alert);
             // A fault may interrupt it. Only the state of a node is sure to be as before after the recovery.
             let is_state =
                 |metric: &str| metric == "up" || metric.ends_with("_unsealed") || metric.ends_with("_active");
-            let is_back = sources.extras.selectors_behind(&rule.expr).iter().all(|own| is_state(&own.metric))
-                && active.keys().any(|key| key.0 == rule.alert);
+            let is_back =
+                sources.extras.selectors_behind(&rule.expr).iter().all(|selector| is_state(&selector.metric))
+                    && active.keys().any(|key| key.0 == rule.alert);
             // A longer window still has the setup in it.
-            let is_constant = own.any(|(key, has_lasted)| {
+            let is_constant = early_firings.any(|(key, has_lasted)| {
                 is_back || *has_lasted && active.get(key) == Some(&AlertState::Firing)
             }) && sources.extras.lookback_ms(&rule.expr, 1.0) < (seen_ms - began_ms) / 2.0;
             match review.of_rule(&prometheus, rule, &sources.extras, is_constant).await {
@@ -206,8 +209,8 @@ async fn name_nodes(
         if !known.contains_key(&alert.instance)
             && let Ok(targets) = prometheus.targets().await
         {
-            let own = targets.into_iter().filter(|target| target.instance == alert.instance);
-            let mut nodes: BTreeSet<_> = own.filter_map(|target| target.node).collect();
+            let of_instance = targets.into_iter().filter(|target| target.instance == alert.instance);
+            let mut nodes: BTreeSet<_> = of_instance.filter_map(|target| target.node).collect();
             let only = nodes.pop_first().filter(|_| nodes.is_empty());
             known.insert(alert.instance.clone(), only.unwrap_or_else(|| alert.instance.clone()));
         }

@@ -133,8 +133,9 @@ impl HookPreflight<'_> {
         for node in self.cluster.nodes() {
             let reached = self.cluster.reach(&node.id).await;
             reached.map_err(|error| {
-                let why = format!("no fault is started, because the host of a node cannot be used: {error}");
-                self.failed(&node.id, Some(HookName::Reach), why)
+                let reason =
+                    format!("no fault is started, because the host of a node cannot be used: {error}");
+                self.failed(&node.id, Some(HookName::Reach), reason)
             })?;
         }
         let ids = self.cluster.nodes().iter().map(|node| &node.id);
@@ -170,33 +171,33 @@ impl HookPreflight<'_> {
         let disturbed = self.disturb(id, way, access).await;
         // The follower is healed even after an error, because the hook may have done a part.
         let healed = self.bring_back(id).await;
-        let (hook, why) = match (disturbed, healed) {
+        let (hook, reason) = match (disturbed, healed) {
             (Ok(()), Ok(())) => return Ok(()),
-            (Err(why), Ok(())) => {
-                let why = format!("no fault is started, because the test on a follower failed: {why}");
-                (way.hooks().first(), why)
+            (Err(reason), Ok(())) => {
+                let reason = format!("no fault is started, because the test on a follower failed: {reason}");
+                (way.hooks().first(), reason)
             }
             (Ok(()), Err(left)) => {
                 let done = way.done();
-                let why = format!("{id} was {done} to test whether it comes back, but it did not: {left}");
-                (way.hooks().last(), format!("{why}\n  no other node was touched"))
+                let reason = format!("{id} was {done} to test whether it comes back, but it did not: {left}");
+                (way.hooks().last(), format!("{reason}\n  no other node was touched"))
             }
-            (Err(why), Err(left)) => {
-                let why = format!("the test on a follower failed: {why}\n  {id} may need help: {left}");
-                (way.hooks().first(), format!("{why}\n  no other node was touched"))
+            (Err(reason), Err(left)) => {
+                let reason = format!("the test on a follower failed: {reason}\n  {id} may need help: {left}");
+                (way.hooks().first(), format!("{reason}\n  no other node was touched"))
             }
         };
-        Err(self.failed(id, hook.copied(), why))
+        Err(self.failed(id, hook.copied(), reason))
     }
 
     /// The error with the last lines of the hook, and with a remedy if they show one.
-    fn failed(&self, id: &NodeId, hook: Option<HookName>, why: String) -> RunError {
+    fn failed(&self, id: &NodeId, hook: Option<HookName>, reason: String) -> RunError {
         let last_lines = hook.map(|hook| self.cluster.last_lines(hook, id)).unwrap_or_default();
-        let why = match remedy(&last_lines) {
-            Some(remedy) => format!("{why}\n  {remedy}"),
-            None => why,
+        let reason = match remedy(&last_lines) {
+            Some(remedy) => format!("{reason}\n  {remedy}"),
+            None => reason,
         };
-        RunError::Trial { why, last_lines }
+        RunError::Trial { why: reason, last_lines }
     }
 
     async fn disturb(&self, id: &NodeId, way: HookFault, access: &Credentials) -> Result<()> {
@@ -275,8 +276,8 @@ fn remedy(last_lines: &[String]) -> Option<&'static str> {
             "set `unit` beside `use: systemd-over-ssh` to the name of the server's systemd unit",
         ),
     ];
-    let is_shown = |words: &str| last_lines.iter().any(|line| line.contains(words));
-    known.into_iter().find(|(words, _)| is_shown(words)).map(|(_, remedy)| remedy)
+    let is_shown = |phrase: &str| last_lines.iter().any(|line| line.contains(phrase));
+    known.into_iter().find(|(phrase, _)| is_shown(phrase)).map(|(_, remedy)| remedy)
 }
 
 #[cfg(test)]
@@ -370,11 +371,11 @@ mod tests {
     async fn the_error_names_the_lost_follower_and_how_to_start_it() {
         let fake = with_a_follower(HookName::Start, "exit 7");
         let (done, steps) = tried(&fake, &[FaultKind::Kill]).await;
-        let why = done.unwrap_err().to_string();
+        let reason = done.unwrap_err().to_string();
         for part in
             ["n2 was killed to test", "exit status: 7", "start it by hand", "no other node was touched"]
         {
-            assert!(why.contains(part), "{why}");
+            assert!(reason.contains(part), "{reason}");
         }
         assert!(steps.is_empty());
     }
@@ -386,12 +387,12 @@ mod tests {
         let (done, steps) = tried(&fake, &[FaultKind::Kill]).await;
         let error = done.unwrap_err();
         assert_eq!(error.last_lines(), ["Host key verification failed."]);
-        let why = error.to_string();
+        let reason = error.to_string();
         for part in ["no fault is started", "hook `kill` of n2", "exit status: 255", "ssh-keyscan"] {
-            assert!(why.contains(part), "{why}");
+            assert!(reason.contains(part), "{reason}");
         }
         // The journal gets this text, and a hook may print a secret.
-        assert!(!why.contains("verification failed") && steps.is_empty(), "{why}");
+        assert!(!reason.contains("verification failed") && steps.is_empty(), "{reason}");
     }
 
     #[tokio::test]
@@ -399,8 +400,8 @@ mod tests {
         let mut fake = with_a_follower(HookName::Kill, "touch killed");
         fake.file.nodes[0].hooks.insert(HookName::Reach, "exit 255".to_owned());
         let (done, steps) = tried(&fake, &[FaultKind::Kill]).await;
-        let why = done.unwrap_err().to_string();
-        assert!(why.contains("hook `reach` of n1 failed with exit status: 255"), "{why}");
+        let reason = done.unwrap_err().to_string();
+        assert!(reason.contains("hook `reach` of n1 failed with exit status: 255"), "{reason}");
         assert!(steps.is_empty() && !fake.folder.path().join("killed").exists());
     }
 
@@ -420,8 +421,8 @@ mod tests {
             follower.hooks.remove(&HookName::HealIsolate);
         }
         let (done, steps) = tried(&fake, &[FaultKind::Isolate]).await;
-        let why = done.unwrap_err().to_string();
-        assert!(why.contains("no follower has the hooks `isolate` and `heal-isolate`"), "{why}");
+        let reason = done.unwrap_err().to_string();
+        assert!(reason.contains("no follower has the hooks `isolate` and `heal-isolate`"), "{reason}");
         assert!(steps.is_empty() && !fake.folder.path().join("n1-cut").exists());
     }
 

@@ -2,7 +2,7 @@
 
 use super::run_error::setup_failed;
 use super::{BackendChoice, RunError, Testbed, membership};
-use crate::client_path::{RunningPath, Setting};
+use crate::client_path::{ClientEnvironment, RunningPath};
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Instant;
@@ -44,7 +44,7 @@ impl IdleCluster {
         membership::configure_autopilot(scenario, &operator).await?;
         let plan = KeyspacePlan { shared: 0, cas: 0 };
         let mount = Mounts::of(&scenario.blueprint, "").kv;
-        let setting = Setting {
+        let setting = ClientEnvironment {
             database: None,
             scenario,
             nodes: cluster.nodes(),

@@ -76,7 +76,10 @@ mod tests {
         keep_seeing(&context, 0, Role::Active);
         let stop = Stop::default();
         snapshot_first(&context, &RunFolder::make(folder.path()).unwrap(), &stop).await;
-        let Some(StopReason::Aborted(why)) = stop.reason() else { panic!("{:?}", stop.reason()) };
-        assert!(why.starts_with("no snapshot before the upgrade") && why.contains("no space left"), "{why}");
+        let Some(StopReason::Aborted(reason)) = stop.reason() else { panic!("{:?}", stop.reason()) };
+        assert!(
+            reason.starts_with("no snapshot before the upgrade") && reason.contains("no space left"),
+            "{reason}"
+        );
     }
 }

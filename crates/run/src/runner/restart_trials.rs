@@ -39,7 +39,8 @@ pub(super) async fn decide(
         return Ok(steps);
     }
     let mut balancers = scenario.deployment.client_path.balancers.iter();
-    let can_drain = balancers.any(|own| own.kind.file().is_none() || own.kind.admin_socket().is_some());
+    let can_drain =
+        balancers.any(|balancer| balancer.kind.file().is_none() || balancer.kind.admin_socket().is_some());
     let plain = restart_leader(Ignore, faults, path, progress).await?;
     let careful = restart_leader(if can_drain { Drain } else { Wait }, faults, path, progress).await?;
     let best = if plain.outage_ms + PLAIN_WINS_BY_MS < careful.outage_ms { plain } else { careful };

@@ -69,12 +69,12 @@ impl Restoring<'_> {
             self.run.journal.write(Event::SnapshotFailed { reason: reason.into() });
             return Ok(());
         }
-        let place = RunFolder::make(folder.private().join("restored")).map_err(setup_failed)?;
-        let _lock = FileLock::try_acquire(&place.lock()).map_err(setup_failed)?;
+        let folder = RunFolder::make(folder.private().join("restored")).map_err(setup_failed)?;
+        let _lock = FileLock::try_acquire(&folder.lock()).map_err(setup_failed)?;
         let run_id = random_run_id();
         let backend = request.backend.after_upgrades();
         let testbed =
-            Testbed::prepare(&backend, &request.server, &self.scenario_for_restore(), &place, &run_id)
+            Testbed::prepare(&backend, &request.server, &self.scenario_for_restore(), &folder, &run_id)
                 .await?;
         let restored = stop.race(self.restore(&testbed, snapshot)).await;
         let restored = restored.unwrap_or_else(|| Err("the run was stopped".into()));
@@ -84,8 +84,8 @@ impl Restoring<'_> {
         match restored {
             // After a problem the folder is kept, like the nodes' own data.
             Ok(()) if differ => {}
-            Ok(()) => std::fs::remove_dir_all(place.root())
-                .map_err(|error| RunError::SetUp(format!("{}: {error}", place.root().display())))?,
+            Ok(()) => std::fs::remove_dir_all(folder.root())
+                .map_err(|error| RunError::SetUp(format!("{}: {error}", folder.root().display())))?,
             Err(reason) => self.run.journal.write(Event::SnapshotFailed { reason: reason.into() }),
         }
         Ok(())

@@ -36,9 +36,9 @@ pub async fn check_token_lives(
             "{whose} {left}, but this run may take {needed}: {way}, or shorten --for"
         )))
     };
-    let own = operator.call(Method::GET, "auth/token/lookup-self", None).await?;
+    let lookup = operator.call(Method::GET, "auth/token/lookup-self", None).await?;
     // A token that never expires has 0.
-    if let Some(left) = own.body["data"]["ttl"].as_u64().filter(|left| (1..needed).contains(left)) {
+    if let Some(left) = lookup.body["data"]["ttl"].as_u64().filter(|left| (1..needed).contains(left)) {
         return refuse("your token expires in", left, "use one with a longer TTL");
     }
     let renewed = tenant.post("auth/token/renew-self", json!({ "increment": needed })).await?;

@@ -18,7 +18,7 @@ use super::timeline::Timeline;
 use super::token_renewal::{check_token_lives, keep_alive};
 use super::{BackendChoice, RunError, StopReason, actions, alerts, logged_traffic, membership};
 use crate::action::ActionContext;
-use crate::client_path::{RunningPath, Setting};
+use crate::client_path::{ClientEnvironment, RunningPath};
 use crate::fault::{BACK_WITHIN, DamageChecks, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
 use crate::snapshot_copy::Playlist;
@@ -304,7 +304,7 @@ impl Run<'_> {
     ) -> Result<RunningPath, RunError> {
         let Self { request, folder, journal, testbed, progress, .. } = *self;
         let private = std::path::absolute(folder.private()).map_err(setup_failed)?;
-        let setting = Setting {
+        let setting = ClientEnvironment {
             scenario: &request.scenario,
             nodes: testbed.cluster.nodes(),
             services: testbed.cluster.services(),

@@ -32,7 +32,7 @@ pub(super) fn remarks(scenario: &Scenario, from: &Server, is_attached: bool) -> 
     };
     let is_plain = |step: &Step| step.fault.installs().is_some() && step.balancer.is_none();
     let meets_sealed_node = scenario.timeline.iter().any(is_plain)
-        && scenario.deployment.client_path.balancers.iter().any(|own| !own.kind.is_nginx())
+        && scenario.deployment.client_path.balancers.iter().any(|balancer| !balancer.kind.is_nginx())
         && !scenario.blueprint.seal.kind.opens_itself()
         && !scenario.unseal_takes().0.is_zero();
     let sealed = if meets_sealed_node {

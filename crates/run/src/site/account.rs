@@ -41,7 +41,7 @@ impl Account {
     /// Records the first failure, and returns it as the error of the setup. `what` is a clause.
     pub fn fail(&self, file: &Path, what: &str, cause: &str) -> Error {
         let lower = cause.to_lowercase();
-        let may_be_ours = cause.is_empty() || MISSING.iter().any(|words| lower.contains(words));
+        let may_be_ours = cause.is_empty() || MISSING.iter().any(|phrase| lower.contains(phrase));
         let is_limited = |NodeHost { supervisor, .. }: &NodeHost| {
             lower.contains("read-only file system") && !supervisor.read_only.is_empty()
                 || lower.contains("too many open files") && supervisor.open_files.is_some()

@@ -79,13 +79,16 @@ impl Audit<'_> {
     pub fn provide(&self, host: &Arc<Host>, config: &NodeConfig) -> Result<AuditSetup> {
         let mut declared = self.declared(config);
         self.receive(host, &declared)?;
-        if let Some((collector, at)) = self.collector.and_then(|own| Some((own, address(&own.to_string())?)))
+        if let Some((collector, at)) =
+            self.collector.and_then(|socket| Some((socket, address(&socket.to_string())?)))
         {
             self.site.forward(host, &at, collector)?;
         }
         let mut setup = AuditSetup::default();
         for device in self.devices {
-            let fitting = declared.iter().position(|own| own.is_plain && own.kind == device.kind.name());
+            let fitting = declared
+                .iter()
+                .position(|declaration| declaration.is_plain && declaration.kind == device.kind.name());
             let target = fitting.map(|index| declared.remove(index).target).unwrap_or_else(|| {
                 let done = format!("A {} audit device of the scenario was added.", device.kind.name());
                 self.site

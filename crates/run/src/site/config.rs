@@ -114,7 +114,9 @@ impl NodeConfig {
     pub fn api_listener(&self) -> Option<Stanza<'_>> {
         let port = self.api_addr().and_then(|text| address(&text)?.port);
         let serving = self.listeners().into_iter().filter(|listener| !listener.body.serves_only_metrics());
-        serving.min_by_key(|listener| listener.address().map(|own| (own.is_loopback(), own.port != port)))
+        serving.min_by_key(|listener| {
+            listener.address().map(|address| (address.is_loopback(), address.port != port))
+        })
     }
 
     /// The hosts that only this node can be: that of its Raft traffic, and those on which it listens.

@@ -30,8 +30,8 @@ pub fn rewritten_differences(scenario: &Scenario, private: &Path) -> Vec<FileDif
     let read = |folder: &str, id: &str, name: &str| {
         std::fs::read_to_string(private.join(folder).join(id).join(name)).unwrap_or_default()
     };
-    if let (Placement::Rewritten(why), Some(first)) = (&hosts.placement, hosts.listed.first()) {
-        let done = format!("The files were rewritten, because {}.", why.trim_end_matches('.'));
+    if let (Placement::Rewritten(cause), Some(first)) = (&hosts.placement, hosts.listed.first()) {
+        let done = format!("The files were rewritten, because {}.", cause.trim_end_matches('.'));
         let reason = FileDifference::decisive(done, "whether they work as they are");
         found.extend(first.config.first().map(|file| reason.in_file(&file.path)));
         for (number, host) in (1..).zip(&hosts.listed) {
@@ -61,28 +61,29 @@ pub fn rewritten_differences(scenario: &Scenario, private: &Path) -> Vec<FileDif
 /// `given` are the files of one program, and `ran` is the text that it got instead.
 fn compare(given: &[ConfigFile], ran: &str, split: fn(&str) -> Vec<Statement>) -> Vec<FileDifference> {
     let mut added = split(ran);
-    let mut claim = |own: &Statement, with_value: bool| {
+    let mut claim = |statement: &Statement, with_value: bool| {
         let index = added.iter().position(|other| {
-            (&own.context, &own.keyword) == (&other.context, &other.keyword)
-                && (!with_value || own.value == other.value)
+            (&statement.context, &statement.keyword) == (&other.context, &other.keyword)
+                && (!with_value || statement.value == other.value)
         });
         index.map(|index| added.remove(index)).is_some()
     };
     let mut missing: Vec<_> = given.iter().map(|file| split(&file.text)).collect();
-    missing.iter_mut().for_each(|statements| statements.retain(|own| !claim(own, true)));
+    missing.iter_mut().for_each(|statements| statements.retain(|statement| !claim(statement, true)));
     let missing: Vec<(Vec<_>, Vec<_>)> = missing
         .into_iter()
-        .map(|statements| statements.into_iter().partition(|own| claim(own, false)))
+        .map(|statements| statements.into_iter().partition(|statement| claim(statement, false)))
         .collect();
     let mut found = Vec::new();
     for (file, (changed, left_out)) in given.iter().zip(missing) {
-        let lines: BTreeSet<_> = changed.iter().chain(&left_out).flat_map(|own| own.lines.clone()).collect();
+        let lines: BTreeSet<_> =
+            changed.iter().chain(&left_out).flat_map(|statement| statement.lines.clone()).collect();
         let kinds = [("Changed", changed), ("Left out", left_out), ("Added", std::mem::take(&mut added))];
         let done: Vec<_> = kinds
             .iter()
             .filter_map(|(kind, statements)| {
                 let keywords: BTreeSet<_> =
-                    statements.iter().map(|own| format!("`{}`", own.keyword)).collect();
+                    statements.iter().map(|statement| format!("`{}`", statement.keyword)).collect();
                 if keywords.is_empty() {
                     None
                 } else {
@@ -146,15 +147,19 @@ fn of_haproxy(text: &str) -> Vec<Statement> {
 fn of_nginx(text: &str) -> Vec<Statement> {
     fn inside(block: &Directive, text: &str) -> Vec<Statement> {
         let mut found = Vec::new();
-        for own in block.inside() {
+        for directive in block.inside() {
             found.push(Statement {
-                lines: own.line..=own.line + text[own.span.clone()].matches('\n').count(),
+                lines: directive.line..=directive.line + text[directive.span.clone()].matches('\n').count(),
                 context: if is_in("http stream", block.name()) { "" } else { block.name() }.to_owned(),
                 // The entries of these blocks begin with a value.
-                keyword: keyword(if is_in("map geo", block.name()) { block.name() } else { own.name() }),
-                value: own.words.join(" "),
+                keyword: keyword(if is_in("map geo", block.name()) {
+                    block.name()
+                } else {
+                    directive.name()
+                }),
+                value: directive.words.join(" "),
             });
-            found.extend(inside(own, text));
+            found.extend(inside(directive, text));
         }
         found
     }

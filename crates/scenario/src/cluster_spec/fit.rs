@@ -26,7 +26,7 @@ pub(crate) fn fit_blueprint(
 ) {
     if let Some(path) = &cluster.blueprint {
         match crate::blueprint_file::load_blueprint(path) {
-            Ok(own) => replace_blueprint(blueprint, own, raw),
+            Ok(named) => replace_blueprint(blueprint, named, raw),
             Err(errors) => checker.absorb(errors),
         }
     }
@@ -46,8 +46,12 @@ pub(crate) fn fit_blueprint(
     };
     // Its name is that of a stand-in, so any seal that opens itself will do.
     if let Some(named) = raw.seal.take().filter(|named| (named.value != "shamir") != seal.opens_itself()) {
-        let own = if seal.opens_itself() { "unseals itself" } else { "is unsealed with key shares" };
-        checker.error(&named, format!("it is about the seal `{}`, and the cluster {own}", named.value), "");
+        let of_cluster = if seal.opens_itself() { "unseals itself" } else { "is unsealed with key shares" };
+        checker.error(
+            &named,
+            format!("it is about the seal `{}`, and the cluster {of_cluster}", named.value),
+            "",
+        );
     }
     if let Some(named) = raw.storage.as_ref().filter(|named| named.value != storage.name()) {
         checker.error(
@@ -59,10 +63,10 @@ pub(crate) fn fit_blueprint(
 }
 
 /// An expected objective that the team does not promise keeps the scenario's limit.
-fn replace_blueprint(blueprint: &mut Blueprint, own: Blueprint, raw: &RawScenario) {
-    for objective in std::mem::replace(blueprint, own).objectives {
+fn replace_blueprint(blueprint: &mut Blueprint, named: Blueprint, raw: &RawScenario) {
+    for objective in std::mem::replace(blueprint, named).objectives {
         let is_expected = raw.expect.value.named.iter().any(|id| id.value == objective.id);
-        if is_expected && blueprint.objectives.iter().all(|own| own.id != objective.id) {
+        if is_expected && blueprint.objectives.iter().all(|known| known.id != objective.id) {
             blueprint.objectives.push(Objective {
                 source: Objective::DEFAULT_SOURCE.into(),
                 words: None,
@@ -127,8 +131,8 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
 /// have no verdict.
 fn draw_no_seal(scenario: &mut Scenario) {
     let Some(random) = &mut scenario.random else { return };
-    let Some(place) = random.faults.iter().position(|(kind, _)| *kind == FaultKind::Seal) else { return };
-    random.faults.remove(place);
+    let Some(index) = random.faults.iter().position(|(kind, _)| *kind == FaultKind::Seal) else { return };
+    random.faults.remove(index);
     if let Some(twin) = &mut scenario.deployment.twin {
         let done = "The fault `seal` was not drawn, because your nodes have auto-unseal.";
         twin.differences.push(FileDifference::minor(done, "a node that is sealed by hand"));

@@ -49,17 +49,17 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
     let reads = first(Workload::reads_a_secret);
     let writes = first(Workload::stores_a_version);
     for index in reads.into_iter().chain(writes) {
-        let own = &mut scenario.load[index];
-        let rate = own.rate.highest();
+        let load = &mut scenario.load[index];
+        let rate = load.rate.highest();
         let is_read = Some(index) == reads;
-        let mut balanced = Load { route: Route::balancer(), arrivals: Arrivals::Constant, ..own.clone() };
+        let mut balanced = Load { route: Route::balancer(), arrivals: Arrivals::Constant, ..load.clone() };
         if measures_speed && is_built_in && rate > PERCENTILE_RATE_MIN {
-            own.rate = RatePlan::Constant(Rate((rate / 2.0).max(PERCENTILE_RATE_MIN)));
-            balanced.rate = own.rate.clone();
+            load.rate = RatePlan::Constant(Rate((rate / 2.0).max(PERCENTILE_RATE_MIN)));
+            balanced.rate = load.rate.clone();
         } else if !measures_speed {
             let direct =
                 if is_read { DIRECT_READS_MAX } else { (rate - balanced_rate).max(DIRECT_WRITES_MIN) };
-            own.rate = RatePlan::Constant(Rate(rate.min(direct)));
+            load.rate = RatePlan::Constant(Rate(rate.min(direct)));
             balanced.rate = RatePlan::Constant(Rate(balanced_rate));
             // A balancer treats new connections and open ones differently, so writes keep theirs.
             if is_read {

@@ -54,15 +54,15 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     file.merge(map! { "unseal_takes" => scenario.deployment.unseal_takes });
     file.merge(map! { "lease_max_ttl" => scenario.deployment.client_path.lease_max_ttl });
     let actions =
-        (0..).zip(actions).map(|(index, own)| action(own, scenario.deployment.action_timeout(index)));
+        (0..).zip(actions).map(|(index, entry)| action(entry, scenario.deployment.action_timeout(index)));
     file.set("timeline", Node::List(timeline.iter().map(step).chain(actions).collect()));
     let Recovery { within, hold, restore_into } = scenario.recovery;
     file.set(
         "recovery",
         map! { "within" => within, "hold" => hold, "restore_into" => changed(restore_into) },
     );
-    let own = scenario.own_expectations.iter().map(expectation);
-    file.set("expect", Node::List(expect.iter().map(|id| json!(id).into()).chain(own).collect()));
+    let expectations = scenario.own_expectations.iter().map(expectation);
+    file.set("expect", Node::List(expect.iter().map(|id| json!(id).into()).chain(expectations).collect()));
     let shows = &scenario.deployment.shows;
     if !shows.is_empty() {
         file.set("shows", Node::List(shows.iter().map(|code| json!(code).into()).collect()));
@@ -120,12 +120,12 @@ fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
 /// Sets the keys of the cluster that the command line can change.
 pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
     file.set("nodes", json!(scenario.replaced.nodes.and(Some(scenario.blueprint.nodes))).into());
-    let own =
+    let objectives =
         scenario.blueprint.objectives.iter().filter(|it| scenario.replaced.objectives.contains_key(&it.id));
-    let own = own.map(|Objective { id, target, source, words }| {
-        map! { "id" => id, "target" => target.to_string(), "source" => source, "words" => words }
+    let objectives = objectives.map(|Objective { id, target, source, words: quotation }| {
+        map! { "id" => id, "target" => target.to_string(), "source" => source, "words" => quotation }
     });
-    file.set("objectives", Node::List(own.collect()));
+    file.set("objectives", Node::List(objectives.collect()));
     file.set("storage", json!(changed(scenario.storage())).into());
     let tuning = &scenario.server;
     let mut server = match &scenario.deployment.config {

@@ -58,7 +58,7 @@ impl Node {
 
     pub fn get(&self, key: &str) -> Option<&Node> {
         let Node::Map(entries) = self else { return None };
-        entries.iter().find(|(own, _)| own == key).map(|(_, value)| value)
+        entries.iter().find(|(candidate, _)| candidate == key).map(|(_, value)| value)
     }
 
     /// The items of the list under this key.
@@ -70,8 +70,8 @@ impl Node {
     pub fn set(&mut self, key: &str, value: Node) {
         let Node::Map(entries) = self else { return };
         let is_empty = matches!(value.to_string().as_str(), "null" | "[]");
-        match entries.iter_mut().find(|(own, _)| own == key) {
-            _ if is_empty => entries.retain(|(own, _)| own != key),
+        match entries.iter_mut().find(|(candidate, _)| candidate == key) {
+            _ if is_empty => entries.retain(|(candidate, _)| candidate != key),
             Some((_, old)) => *old = value,
             None => entries.push((key.to_owned(), value)),
         }

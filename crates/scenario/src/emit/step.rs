@@ -14,13 +14,13 @@ pub fn step(step: &Step) -> Node {
         (_, target) => json!(target),
     };
     let mut line = map! { "at" => step.at, step.fault.name() => target };
-    let mut own = options(json!(step));
+    let mut step_options = options(json!(step));
     // The reader gives `revoke` a TTL, but a file cannot.
-    own.retain(|key, _| key != "ttl" || step.fault != FaultKind::Revoke);
+    step_options.retain(|key, _| key != "ttl" || step.fault != FaultKind::Revoke);
     // A plain cut has the defaults of all options, also of those for links.
     let defaults = options(json!(Step::plain(step.at, FaultKind::Isolate, Target::Leader, None)));
     for key in RawStep::keys() {
-        if let Some(value) = own.remove(*key).filter(|value| defaults.get(*key) != Some(value)) {
+        if let Some(value) = step_options.remove(*key).filter(|value| defaults.get(*key) != Some(value)) {
             line.set(key, value.into());
         }
     }

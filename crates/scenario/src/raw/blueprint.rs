@@ -258,5 +258,6 @@ pub(crate) struct RawDeviation {
     /// What is tested.
     pub tested: Text,
     /// Why.
-    pub why: Text,
+    #[serde(rename = "why")]
+    pub reason: Text,
 }

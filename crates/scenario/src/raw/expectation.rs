@@ -15,20 +15,21 @@ use std::fmt;
 #[serde(from = "Vec<Spanned<RawExpected>>")]
 pub(crate) struct RawExpect {
     pub named: Vec<Text>,
-    pub own: Vec<Spanned<RawExpectation>>,
+    #[serde(rename = "own")]
+    pub assertions: Vec<Spanned<RawExpectation>>,
 }
 
 impl From<Vec<Spanned<RawExpected>>> for RawExpect {
     fn from(entries: Vec<Spanned<RawExpected>>) -> Self {
         let mut named = Vec::new();
-        let mut own = Vec::new();
+        let mut assertions = Vec::new();
         for Spanned { value, referenced } in entries {
             match value {
                 RawExpected::Named(name) => named.push(Spanned::new(name, referenced)),
-                RawExpected::Own(raw) => own.push(Spanned::new(*raw, referenced)),
+                RawExpected::Own(raw) => assertions.push(Spanned::new(*raw, referenced)),
             }
         }
-        Self { named, own }
+        Self { named, assertions }
     }
 }
 

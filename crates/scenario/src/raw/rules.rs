@@ -31,7 +31,8 @@ pub(crate) struct RawRule {
     /// the alert is judged by this one.
     pub working: Option<Text>,
     /// Why the documented expression does not work, or how the description was interpreted.
-    pub why: Option<Text>,
+    #[serde(rename = "why")]
+    pub reason: Option<Text>,
     /// How long the expression must hold before the alert fires. Defaults to 0s.
     #[serde(rename = "for")]
     pub wait: Option<Text>,

@@ -266,8 +266,8 @@ impl<'de> Deserialize<'de> for RawAim {
             // Numbers and `true` are read as text, so that the message can name the possible targets.
             visit_as_text!(visit_bool(bool), visit_u64(u64), visit_i64(i64), visit_f64(f64));
 
-            fn visit_seq<A: SeqAccess<'de>>(self, words: A) -> Result<RawAim, A::Error> {
-                Vec::<Text>::deserialize(SeqAccessDeserializer::new(words)).map(RawAim::List)
+            fn visit_seq<A: SeqAccess<'de>>(self, items: A) -> Result<RawAim, A::Error> {
+                Vec::<Text>::deserialize(SeqAccessDeserializer::new(items)).map(RawAim::List)
             }
         }
 

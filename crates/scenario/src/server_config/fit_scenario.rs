@@ -59,7 +59,10 @@ pub(crate) fn tune(scenario: &mut Scenario, config: Option<ServerConfig>) {
     let tuning = &mut scenario.server;
     for (name, is_overruled) in [
         ("storage", has_storage),
-        ("performance_multiplier", tuning.performance_multiplier.is_some_and(|own| Some(own) != multiplier)),
+        (
+            "performance_multiplier",
+            tuning.performance_multiplier.is_some_and(|candidate| Some(candidate) != multiplier),
+        ),
         ("open_metrics", tuning.open_metrics && !open_metrics),
         ("how long nodes keep metrics", tuning.metrics_retention.take().is_some()),
     ] {

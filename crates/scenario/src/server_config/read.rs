@@ -21,11 +21,11 @@ pub enum ConfigError {
     #[error(transparent)]
     Unreadable(#[from] InputError),
     /// No node could start with it.
-    #[error("{files}: {why}")]
+    #[error("{files}: {reason}")]
     Unusable {
         files: String,
         #[source]
-        why: vaultquake_model::error::Error,
+        reason: vaultquake_model::error::Error,
     },
 }
 
@@ -34,9 +34,9 @@ pub enum ConfigError {
 /// # Errors
 /// A file cannot be read or parsed, or the files lack what every server needs. No value is quoted.
 pub fn read_config(paths: &[PathBuf]) -> Result<ServerConfig, ConfigError> {
-    let config = adapt(&read_server_config(paths)?).map_err(|why| {
+    let config = adapt(&read_server_config(paths)?).map_err(|reason| {
         let files: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
-        ConfigError::Unusable { files: files.join(", "), why }
+        ConfigError::Unusable { files: files.join(", "), reason }
     })?;
     let absolute = |path: &PathBuf| std::path::absolute(path).unwrap_or_else(|_| path.clone());
     Ok(ServerConfig { paths: paths.iter().map(absolute).collect(), ..config })

@@ -34,7 +34,7 @@ pub fn happened(run: &SavedRun) -> Option<Schedule> {
                 let heal_after =
                     step.heal_after.map(|planned| held.map_or(planned, |held| planned.min(held)));
                 timeline.push(Step { at, heal_after, ..step.clone() });
-                steps.push(fault.words(&step.target));
+                steps.push(fault.description(&step.target));
             }
             None => left_out += 1,
         }
@@ -116,7 +116,7 @@ impl<'r> Fault<'r> {
         Some(Self { nodes, requested_ms, heal_requested_ms })
     }
 
-    fn words(&self, target: &Target) -> String {
+    fn description(&self, target: &Target) -> String {
         let nodes: Vec<_> = self.nodes.iter().map(NodeId::as_str).collect();
         let nodes = nodes.join(", ");
         if *target == Target::Leader { format!("{nodes}, which led") } else { nodes }

@@ -24,12 +24,12 @@ pub(super) fn shorter(steps: &[Step]) -> Vec<Vec<Step>> {
 /// Moves the first fault to the start, and each other fault directly after the previous one is healed.
 fn closed_up(steps: &[Step]) -> Vec<Step> {
     let mut at = Span::default();
-    let place = |step: &Step| {
+    let moved = |step: &Step| {
         let placed = Step { at, ..step.clone() };
         at = Span(at.0 + step.heal_after.unwrap_or_default().0);
         placed
     };
-    steps.iter().map(place).collect()
+    steps.iter().map(moved).collect()
 }
 
 /// The fault with half its duration, in tenths of a second. `None` if that is too short to prove it.

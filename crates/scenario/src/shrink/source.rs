@@ -60,10 +60,10 @@ impl ScenarioSource {
             alerts.set("rule_files", Value::from_iter(files).into());
             file.set("alerts", alerts);
         }
-        let own = file.list("expect").into_iter().filter(|entry| matches!(entry, Node::Map(_)));
+        let assertions = file.list("expect").into_iter().filter(|entry| matches!(entry, Node::Map(_)));
         file.set(
             "expect",
-            Node::List(scenario.expect.iter().map(|id| json!(id).into()).chain(own).collect()),
+            Node::List(scenario.expect.iter().map(|id| json!(id).into()).chain(assertions).collect()),
         );
         // An attached cluster adds a load for its balancer.
         let mut loads = file.list("load");

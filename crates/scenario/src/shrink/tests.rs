@@ -259,10 +259,10 @@ fn shrunk_from(path: &Path, rules: Option<&crate::RuleSet>, folder: &RunFolder) 
 
 #[test]
 fn a_schedule_keeps_everything_of_its_source_and_shares_no_secret() {
-    let place = tempfile::tempdir().unwrap();
+    let directory = tempfile::tempdir().unwrap();
     let write = |name: &str, text: &str| {
-        std::fs::write(place.path().join(name), text).unwrap();
-        place.path().join(name)
+        std::fs::write(directory.path().join(name), text).unwrap();
+        directory.path().join(name)
     };
     let rules = write("a.yml", "groups: [{ name: g, rules: [{ alert: A, expr: up == 0 }] }]");
     let rules = crate::load_rules(&[rules]).unwrap();

@@ -1,11 +1,11 @@
 //! Checks the actions of a timeline: one thing per action, a path of the API, known nodes, snapshots before
 //! their restore, and settings that are changed before they are read.
 
-use super::program::{command, only_known_places};
+use super::program::{command, only_known_placeholders};
 use crate::error_collector::{ErrorCollector, check_all, node_ids, optional, words_or_nodes};
 use crate::raw::RawScenario;
 use crate::raw::action::RawAction;
-use crate::spanned::{Spanned, place};
+use crate::spanned::{Spanned, location};
 use crate::yaml::{Text, shorten};
 use serde_json::Value;
 use vaultquake_model::{Action, ActionKind, Actor, Criterion, NodeSelector, Program, SettingsStep, Span};
@@ -16,8 +16,8 @@ const TIMEOUT_MAX: Span = Span::from_secs(60);
 /// A change reaches a follower within a second. More time is for slow machines.
 const LEARNT_WITHIN: Span = Span::from_secs(5);
 /// What is replaced in paths, names, data and rules.
-pub(crate) const PLACES: [&str; 3] = ["{mount}", "{prefix}", "{tenant}"];
-const PLACES_OF_COMMANDS: [&str; 4] = ["{server}", "{mount}", "{prefix}", "{tenant}"];
+pub(crate) const PLACEHOLDERS: [&str; 3] = ["{mount}", "{prefix}", "{tenant}"];
+const PLACEHOLDERS_OF_COMMANDS: [&str; 4] = ["{server}", "{mount}", "{prefix}", "{tenant}"];
 
 /// Returns the actions sorted by time. Those with the same time keep the order of the file.
 pub(crate) fn check(
@@ -75,14 +75,14 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
             | ActionKind::Settings(_)
     );
     if needs_operator && actor == Actor::Tenant {
-        let message = format!("a tenant cannot do this: `{}`", shorten(&words(&deed)));
+        let message = format!("a tenant cannot do this: `{}`", shorten(&describe(&deed)));
         return checker.reject(line, message, "add `as: operator`");
     }
     let within = within?.or(within_default);
     Some(Action { at: at?, deed, node: node?, actor, status: status?, within })
 }
 
-fn words(deed: &ActionKind) -> String {
+fn describe(deed: &ActionKind) -> String {
     match deed {
         ActionKind::Snapshot { name } => format!("snapshot: {name}"),
         ActionKind::Restore { name } => format!("restore: {name}"),
@@ -146,15 +146,15 @@ fn kind(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<Actio
 fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option<()> {
     let raw = &line.value;
     let keys = [
-        ("write", place(&raw.write)),
-        ("delete", place(&raw.delete)),
-        ("read", place(&raw.read)),
-        ("list", place(&raw.list)),
-        ("run", place(&raw.run)),
-        ("snapshot", place(&raw.snapshot)),
-        ("restore", place(&raw.restore)),
-        ("policy", place(&raw.policy)),
-        ("settings", place(&raw.settings)),
+        ("write", location(&raw.write)),
+        ("delete", location(&raw.delete)),
+        ("read", location(&raw.read)),
+        ("list", location(&raw.list)),
+        ("run", location(&raw.run)),
+        ("snapshot", location(&raw.snapshot)),
+        ("restore", location(&raw.restore)),
+        ("policy", location(&raw.policy)),
+        ("settings", location(&raw.settings)),
     ];
     let given: Vec<_> = keys.iter().filter_map(|(key, at)| Some((*key, at.as_ref()?))).collect();
     let key = match given[..] {
@@ -172,10 +172,10 @@ fn check_keys(checker: &mut ErrorCollector, line: &Spanned<RawAction>) -> Option
         }
     };
     let belongs = [
-        ("data", place(&raw.data), key == "write"),
-        ("rules", place(&raw.rules), key == "policy"),
-        ("timeout", place(&raw.timeout), matches!(key, "run" | "write" | "read" | "list" | "delete")),
-        ("status", place(&raw.status), !matches!(key, "run" | "settings")),
+        ("data", location(&raw.data), key == "write"),
+        ("rules", location(&raw.rules), key == "policy"),
+        ("timeout", location(&raw.timeout), matches!(key, "run" | "write" | "read" | "list" | "delete")),
+        ("status", location(&raw.status), !matches!(key, "run" | "settings")),
     ];
     let mut fine = true;
     for (other, at, fits) in belongs {
@@ -207,7 +207,7 @@ pub(crate) fn data(checker: &mut ErrorCollector, raw: Option<&Spanned<Value>>) -
 }
 
 fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
-    let command = command(checker, raw.run.as_ref()?, &PLACES_OF_COMMANDS);
+    let command = command(checker, raw.run.as_ref()?, &PLACEHOLDERS_OF_COMMANDS);
     let timeout = match &raw.timeout {
         None => Some(TIMEOUT_DEFAULT),
         Some(text) => checker.positive_span(text, "every command takes some time"),
@@ -228,7 +228,7 @@ fn program(checker: &mut ErrorCollector, raw: &RawAction) -> Option<Program> {
 /// are limited by their paths.
 pub(crate) fn path(checker: &mut ErrorCollector, text: &Text) -> Option<String> {
     let path = api_path(checker, text)?;
-    if only_known_places(checker, text, &PLACES) { Some(path) } else { None }
+    if only_known_placeholders(checker, text, &PLACEHOLDERS) { Some(path) } else { None }
 }
 
 /// The same with any placeholders.

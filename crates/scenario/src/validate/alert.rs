@@ -18,15 +18,15 @@ pub(crate) fn of_scenario(
     mut blueprint: Option<&mut Blueprint>,
     extras: &mut RuleExtras,
 ) -> Option<Option<AlertWatch>> {
-    let mut own = given.cloned();
+    let mut rule_set = given.cloned();
     if let Some(line) = raw.filter(|line| given.is_none() && !line.value.rule_files.is_empty())
-        && !own.insert(RuleSet::default()).add_files(checker, &line.value.rule_files)
+        && !rule_set.insert(RuleSet::default()).add_files(checker, &line.value.rule_files)
     {
         return None;
     }
-    if let (Some(own), Some(blueprint)) = (own, blueprint.as_mut()) {
-        blueprint.alerts = own.alerts;
-        *extras = own.extras;
+    if let (Some(rule_set), Some(blueprint)) = (rule_set, blueprint.as_mut()) {
+        blueprint.alerts = rule_set.alerts;
+        *extras = rule_set.extras;
     }
     extras.any_may_fire = raw.map_or(given.is_some(), |line| line.value.fires.is_none());
     let Some(line) = raw else { return Some(given.map(|_| AlertWatch { scale: 1.0, fires: Vec::new() })) };
@@ -111,9 +111,9 @@ mod tests {
         for (file, alert) in [("a.yml", "A"), ("b.yml", "B")] {
             write(file, format!("groups: [{{ name: g, rules: [{{ alert: {alert}, expr: up == 0 }}] }}]"));
         }
-        let own = "rule_files: [a.yml]\nalerts: [{ record: r, expr: up }, { alert: C, expr: r == 0 }]\n";
+        let text = "rule_files: [a.yml]\nalerts: [{ record: r, expr: up }, { alert: C, expr: r == 0 }]\n";
         let documented = include_str!("../../shipped/blueprints/kv1.yaml");
-        write("own.yaml", format!("{documented}{own}"));
+        write("own.yaml", format!("{documented}{text}"));
         let load = "load: [{ workload: approle.login, route: any, rate: 1/s }]\nexpect: [server-sound]";
         write("x.yaml", format!("name: x\nsummary: X.\nblueprint: {blueprint}\n{load}\n{more}\n"));
         let given = given.map(|file| load_rules(&[folder.path().join(file)]).unwrap());

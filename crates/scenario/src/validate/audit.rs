@@ -68,7 +68,7 @@ pub(crate) fn fits(checker: &mut ErrorCollector, blueprint: Option<&Blueprint>, 
 }
 
 /// The audit devices as text.
-pub(crate) fn words(blueprint: &Blueprint) -> String {
+pub(crate) fn describe(blueprint: &Blueprint) -> String {
     let devices = blueprint.audit.iter().map(|device| match device.kind {
         AuditKind::File => format!("the file `{}`", device.name),
         AuditKind::Socket => format!("the socket `{}`, to a collector that the harness runs", device.name),

@@ -25,7 +25,7 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &RawBlueprint) -> Option<
     let deviations = check_all(&raw.deviations, |deviation| {
         let documented = checker.not_blank(&deviation.documented, "documented behaviour");
         let tested = checker.not_blank(&deviation.tested, "tested behaviour");
-        let reason = checker.not_blank(&deviation.why, "reason");
+        let reason = checker.not_blank(&deviation.reason, "reason");
         Some(Deviation { documented: documented?, tested: tested?, why: reason? })
     });
     let blueprint = Blueprint {

@@ -317,7 +317,7 @@ fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(Cl
             let kind = checker.one_of(text, "client", kinds)?;
             return Some((kind, running(vec!["{server}".to_owned(), kind.name().to_owned()])));
         }
-        (None, Some(words)) if is_agent_or_proxy(&words.value) => (
+        (None, Some(command_line)) if is_agent_or_proxy(&command_line.value) => (
             "an Agent or Proxy cannot run as `command`",
             "write `program: agent` or `program: proxy`, and name your file with `config`; its addresses \
              are then replaced",
@@ -325,8 +325,8 @@ fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(Cl
         (None, Some(_)) if raw.config.is_some() => {
             ("`config` is only for an Agent or Proxy", "pass the file to your program in `command`")
         }
-        (None, Some(words)) => {
-            let command = program::command(checker, words, &program::FILLED_IN)?;
+        (None, Some(command_line)) => {
+            let command = program::command(checker, command_line, &program::FILLED_IN)?;
             let folder = checker.folder.to_string_lossy().into_owned();
             return Some((ClientKind::Command, Program { folder, ..running(command) }));
         }
@@ -338,10 +338,10 @@ fn kind_and_program(checker: &mut ErrorCollector, raw: &RawClient) -> Option<(Cl
     checker.reject(&raw.id, message, help)
 }
 
-fn is_agent_or_proxy(words: &[Text]) -> bool {
+fn is_agent_or_proxy(command_line: &[Text]) -> bool {
     let is =
         |text: &Text, names: &[&str]| text.value.rsplit('/').next().is_some_and(|name| names.contains(&name));
-    matches!(words, [first, second, ..] if is(first, &["{server}", "vault", "bao"]) && is(second, &["agent", "proxy"]))
+    matches!(command_line, [first, second, ..] if is(first, &["{server}", "vault", "bao"]) && is(second, &["agent", "proxy"]))
 }
 
 /// A program without a time limit.
@@ -434,9 +434,13 @@ pub(super) fn read(checker: &mut ErrorCollector, text: &Text) -> Option<ConfigFi
     Some(ConfigFile { path: path.canonicalize().unwrap_or(path), text })
 }
 
-fn report(checker: &mut ErrorCollector, config: &ConfigFile, ConfigError { line, why, help }: ConfigError) {
+fn report(
+    checker: &mut ErrorCollector,
+    config: &ConfigFile,
+    ConfigError { line, reason, help }: ConfigError,
+) {
     let source = Source::new(&config.path, config.text.as_str()).confidential();
-    checker.absorb(source.diagnostic(line, 1, 1, why, help).into());
+    checker.absorb(source.diagnostic(line, 1, 1, reason, help).into());
 }
 
 #[cfg(test)]

@@ -24,8 +24,8 @@ pub(crate) fn check(
     raw: &Spanned<RawExpect>,
     features: &ScenarioFeatures,
 ) -> Option<Vec<String>> {
-    let RawExpect { named, own } = &raw.value;
-    if named.is_empty() && own.is_empty() {
+    let RawExpect { named, assertions } = &raw.value;
+    if named.is_empty() && assertions.is_empty() {
         let help = "add what must hold, such as `no-lost-writes`; otherwise nothing is judged";
         return checker.reject(raw, "`expect` is empty", help);
     }
@@ -43,7 +43,7 @@ pub(crate) fn check(
             Some(level) => service_level::missing(&level, features),
             None => Criterion::find(id)
                 .and_then(|criterion| criterion.missing(features))
-                .map(|missing| (missing.why.to_owned(), missing.help.to_owned()))
+                .map(|missing| (missing.reason.to_owned(), missing.help.to_owned()))
                 .or_else(|| unused_route(id, features)),
         };
         if let Some((reason, help)) = missing {

@@ -29,8 +29,8 @@ pub(super) fn add_options(checker: &mut ErrorCollector, raw: &RawOptions, step: 
     }
     if let Some(text) = &raw.balancer {
         belongs(checker, text, "balancer", step.fault)?;
-        let words = BalancerHandling::ALL.map(|it| (it.name(), it));
-        step.balancer = Some(checker.one_of(text, "way to handle the balancer", words)?);
+        let choices = BalancerHandling::ALL.map(|it| (it.name(), it));
+        step.balancer = Some(checker.one_of(text, "way to handle the balancer", choices)?);
     }
     Some(())
 }

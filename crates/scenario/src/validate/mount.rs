@@ -2,12 +2,12 @@
 
 use crate::error_collector::{ErrorCollector, check_all, optional};
 use crate::raw::blueprint::RawMount;
-use crate::spanned::{Spanned, place};
+use crate::spanned::{Spanned, location};
 use crate::yaml::{Text, shorten};
 use vaultquake_model::{DatabaseEngine, DatabaseRole, Engine, Kv, Mount, Pki, Span, Writer};
 
 #[derive(Clone, Copy, PartialEq)]
-enum Kind {
+enum MountKind {
     Kv,
     Transit,
     Pki,
@@ -27,8 +27,12 @@ pub(crate) fn check(checker: &mut ErrorCollector, raw: &Spanned<Vec<RawMount>>) 
 
 fn one(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Mount> {
     let path = path(checker, &raw.path);
-    let kinds =
-        [("kv", Kind::Kv), ("transit", Kind::Transit), ("pki", Kind::Pki), ("database", Kind::Database)];
+    let kinds = [
+        ("kv", MountKind::Kv),
+        ("transit", MountKind::Transit),
+        ("pki", MountKind::Pki),
+        ("database", MountKind::Database),
+    ];
     let kind = checker.one_of(&raw.engine, "engine", kinds)?;
     no_foreign_keys(checker, raw, kind);
     if let Some(empty) = raw.empty.as_ref().filter(|empty| empty.value) {
@@ -36,13 +40,13 @@ fn one(checker: &mut ErrorCollector, raw: &RawMount) -> Option<Mount> {
         return Some(Mount { path: path?, empty: true, engine });
     }
     let engine = match kind {
-        Kind::Kv => Engine::Kv(kv(checker, raw)?),
-        Kind::Transit => {
+        MountKind::Kv => Engine::Kv(kv(checker, raw)?),
+        MountKind::Transit => {
             let key = needed(checker, raw, raw.key.as_ref(), "key: my-key")?;
             Engine::Transit { key: checker.kebab_case(key, "name")? }
         }
-        Kind::Pki => Engine::Pki(pki(checker, raw)?),
-        Kind::Database => Engine::Database(database(checker, raw)?),
+        MountKind::Pki => Engine::Pki(pki(checker, raw)?),
+        MountKind::Database => Engine::Database(database(checker, raw)?),
     };
     Some(Mount { path: path?, empty: false, engine })
 }
@@ -52,12 +56,12 @@ fn unconfigured(
     checker: &mut ErrorCollector,
     raw: &RawMount,
     empty: &Spanned<bool>,
-    kind: Kind,
+    kind: MountKind,
 ) -> Option<Engine> {
     let engine = match kind {
-        Kind::Transit => Engine::Transit { key: String::new() },
-        Kind::Pki => Engine::Pki(Pki::default()),
-        Kind::Kv | Kind::Database => {
+        MountKind::Transit => Engine::Transit { key: String::new() },
+        MountKind::Pki => Engine::Pki(Pki::default()),
+        MountKind::Kv | MountKind::Database => {
             let message = format!("an engine `{}` cannot be empty", raw.engine.value);
             return checker.reject(empty, message, "only `transit` and `pki` support it; remove it");
         }
@@ -166,22 +170,22 @@ fn needed<'r, T>(
 }
 
 /// The possible keys of a mount: the name, the place in the file, and the engine that supports it.
-fn keys_of(raw: &RawMount) -> [(&'static str, Option<Spanned<()>>, Kind); 10] {
+fn keys_of(raw: &RawMount) -> [(&'static str, Option<Spanned<()>>, MountKind); 10] {
     [
-        ("version", place(&raw.version), Kind::Kv),
-        ("folders", place(&raw.folders), Kind::Kv),
-        ("writer", place(&raw.writer), Kind::Kv),
-        ("key", place(&raw.key), Kind::Transit),
-        ("ca", place(&raw.ca), Kind::Pki),
-        ("role", place(&raw.role), Kind::Pki),
-        ("connection", place(&raw.connection), Kind::Database),
-        ("default_ttl", place(&raw.default_ttl), Kind::Database),
-        ("max_ttl", place(&raw.max_ttl), Kind::Database),
-        ("roles", place(&raw.roles), Kind::Database),
+        ("version", location(&raw.version), MountKind::Kv),
+        ("folders", location(&raw.folders), MountKind::Kv),
+        ("writer", location(&raw.writer), MountKind::Kv),
+        ("key", location(&raw.key), MountKind::Transit),
+        ("ca", location(&raw.ca), MountKind::Pki),
+        ("role", location(&raw.role), MountKind::Pki),
+        ("connection", location(&raw.connection), MountKind::Database),
+        ("default_ttl", location(&raw.default_ttl), MountKind::Database),
+        ("max_ttl", location(&raw.max_ttl), MountKind::Database),
+        ("roles", location(&raw.roles), MountKind::Database),
     ]
 }
 
-fn no_foreign_keys(checker: &mut ErrorCollector, raw: &RawMount, kind: Kind) {
+fn no_foreign_keys(checker: &mut ErrorCollector, raw: &RawMount, kind: MountKind) {
     for (key, at, of) in keys_of(raw) {
         if of != kind
             && let Some(at) = at

@@ -30,7 +30,7 @@ fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -
     let target = checker.quantity::<Bound>(&raw.target);
     let source =
         raw.source.as_ref().map_or(Some(document.to_string()), |text| checker.not_blank(text, "source"));
-    let words = optional(&raw.words, |text| checker.not_blank(text, "document's words"));
+    let quotation = optional(&raw.words, |text| checker.not_blank(text, "document's words"));
     if !is_known {
         return None;
     }
@@ -40,7 +40,7 @@ fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -
     let is_none = target.comparison == Comparison::Equal && target.value == 0.0;
     if counts_errors && is_none && matches!(target.unit, Unit::Count | Unit::Percent) {
         let target = Bound { unit: Unit::Count, ..target };
-        return Some(Objective { id: id.to_string(), target, source: source?, words: words? });
+        return Some(Objective { id: id.to_string(), target, source: source?, words: quotation? });
     }
     let fitting = fitting_units(id);
     if !fitting.contains(&target.unit) {
@@ -54,7 +54,7 @@ fn objective(checker: &mut ErrorCollector, raw: &RawObjective, document: &str) -
     if let Some(help) = ServiceLevel::of(id).and_then(|level| undecidable(&level, &target)) {
         return checker.reject(&raw.target, format!("`{target}` is not a valid bound for `{id}`"), help);
     }
-    Some(Objective { id: id.to_string(), target, source: source?, words: words? })
+    Some(Objective { id: id.to_string(), target, source: source?, words: quotation? })
 }
 
 /// Many people write `read.p999` for `read.p99.9`. The id has the point, so that a metric has one name in all

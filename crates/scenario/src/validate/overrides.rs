@@ -30,7 +30,7 @@ pub(crate) fn put_in_place(
     for objective in objectives {
         let id = objective.id.clone();
         let documented = match blueprint.objectives.iter().position(|known| known.id == id) {
-            Some(place) => Some(std::mem::replace(&mut blueprint.objectives[place], objective)),
+            Some(index) => Some(std::mem::replace(&mut blueprint.objectives[index], objective)),
             None => {
                 blueprint.objectives.push(objective);
                 None
@@ -70,9 +70,9 @@ mod tests {
 
     #[test]
     fn own_objectives_replace_those_of_the_blueprint_and_add_others() {
-        let own = "objectives:\n  - { id: read.p99, target: \"< 10 ms\", source: our SLO }\n  \
+        let text = "objectives:\n  - { id: read.p99, target: \"< 10 ms\", source: our SLO }\n  \
                    - { id: read.errors, target: \"< 0.1 %\" }\nexpect: [read.p99, read.errors]\n";
-        let scenario = parse(own).unwrap();
+        let scenario = parse(text).unwrap();
         let of =
             |id: &str| scenario.blueprint.objectives.iter().find(|objective| objective.id == id).unwrap();
         assert_eq!((of("read.p99").target.value, of("read.p99").source.as_str()), (10.0, "our SLO"));

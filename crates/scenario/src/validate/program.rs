@@ -4,7 +4,7 @@
 use crate::builtin::shipped_text;
 use crate::error_collector::{ErrorCollector, optional};
 use crate::raw::{RawLoad, RawRequirement};
-use crate::spanned::{Spanned, place};
+use crate::spanned::{Spanned, location};
 use crate::yaml::{Text, shorten};
 use std::os::unix::fs::PermissionsExt;
 use vaultquake_model::{Program, Rate, RatePlan, Requirement, Span, Workload};
@@ -30,11 +30,11 @@ pub(crate) fn check(
     if workload != Some(Workload::Program) {
         return if no_program_keys(checker, raw, workload) { Some(None) } else { None };
     }
-    let Some(words) = &raw.command else {
+    let Some(command_line) = &raw.command else {
         let help = "add `command: [\"{server}\", kv, get, \"-mount={mount}\", \"{path}\"]` or the like";
         return checker.reject(&raw.workload, "`command` is missing for the workload `program`", help);
     };
-    let command = command(checker, words, &FILLED_IN);
+    let command = command(checker, command_line, &FILLED_IN);
     let timeout = timeout(checker, raw.timeout.as_ref());
     let failed = raw.failed.as_ref().map_or(Some(Vec::new()), |codes| {
         codes.value.iter().map(|code| checker.number(code, 1..=u8::MAX)).collect()
@@ -53,10 +53,10 @@ fn no_program_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Option
     // The unknown workload was already reported.
     let Some(workload) = workload else { return true };
     let keys = [
-        ("command", place(&raw.command)),
-        ("timeout", place(&raw.timeout)),
-        ("failed", place(&raw.failed)),
-        ("requires", place(&raw.requires)),
+        ("command", location(&raw.command)),
+        ("timeout", location(&raw.timeout)),
+        ("failed", location(&raw.failed)),
+        ("requires", location(&raw.requires)),
     ];
     let mut fine = true;
     for (key, at) in keys {
@@ -79,7 +79,7 @@ pub(crate) fn command(
     let (first, arguments) = words.value.split_first()?;
     let mut fine = check_program(checker, first);
     for text in arguments {
-        fine &= only_known_places(checker, text, filled_in);
+        fine &= only_known_placeholders(checker, text, filled_in);
     }
     if fine { Some(words.value.iter().map(|text| text.value.clone()).collect()) } else { None }
 }
@@ -114,7 +114,7 @@ fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
 }
 
 /// Whether the placeholders in braces are known.
-pub(crate) fn only_known_places(checker: &mut ErrorCollector, text: &Text, filled_in: &[&str]) -> bool {
+pub(crate) fn only_known_placeholders(checker: &mut ErrorCollector, text: &Text, filled_in: &[&str]) -> bool {
     let mut fine = true;
     for part in text.value.split('{').skip(1) {
         let Some((word, _)) = part.split_once('}') else { continue };

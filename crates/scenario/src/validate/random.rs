@@ -21,11 +21,11 @@ pub(crate) fn check(
     has_timeline: bool,
     nodes: Option<u8>,
 ) -> Option<Option<RandomFaults>> {
-    let Some(place) = raw else { return Some(None) };
-    let raw = &place.value;
+    let Some(spanned) = raw else { return Some(None) };
+    let raw = &spanned.value;
     if has_timeline {
         let help = "remove one of them: the random faults become the timeline";
-        return checker.reject(place, "`random` cannot be combined with `timeline`", help);
+        return checker.reject(spanned, "`random` cannot be combined with `timeline`", help);
     }
     let lasting = checker.positive_span(&raw.lasting, "add the time during which faults start, such as 60s");
     let every = range(checker, &raw.every, "such as 5s to 12s");
@@ -46,13 +46,13 @@ pub(crate) fn check(
     let random = RandomFaults { lasting, every, lasts, faults: faults?, targets: targets?, quorum };
     let fits = not_too_many(checker, raw, &random)
         & check_targets(checker, raw, &random)
-        & leaves_a_majority(checker, place, &random, nodes);
+        & leaves_a_majority(checker, spanned, &random, nodes);
     if fits { Some(Some(random)) } else { None }
 }
 
 /// `5s to 12s`, or `8s` for a fixed duration.
 fn range(checker: &mut ErrorCollector, text: &Text, why_not_zero: &str) -> Option<SpanRange> {
-    let part = |words: &str| Spanned::new(words.trim().to_owned(), text.referenced);
+    let part = |piece: &str| Spanned::new(piece.trim().to_owned(), text.referenced);
     let (from, to) = text.value.split_once(" to ").unwrap_or((&text.value, &text.value));
     let from = checker.positive_span(&part(from), why_not_zero)?;
     let to = checker.quantity::<Span>(&part(to))?;
@@ -91,7 +91,7 @@ fn weighted<T>(
     Some(possible)
 }
 
-fn fault_named(checker: &mut ErrorCollector, word: &str, place: &Text) -> Option<FaultKind> {
+fn fault_named(checker: &mut ErrorCollector, word: &str, spanned: &Text) -> Option<FaultKind> {
     let found = FaultKind::CATALOGUE.iter().copied().find(|kind| kind.name() == word);
     let kinds = RandomFaults::POSSIBLE.iter().map(|kind| kind.name());
     match found {
@@ -101,22 +101,22 @@ fn fault_named(checker: &mut ErrorCollector, word: &str, place: &Text) -> Option
                 "it needs more than a target and a time; possible kinds: {}",
                 crate::suggest::list(kinds)
             );
-            checker.error(place, format!("`{kind}` cannot be a random fault"), help);
+            checker.error(spanned, format!("`{kind}` cannot be a random fault"), help);
         }
         None => {
             let message = format!("unknown fault `{}`", shorten(word));
-            checker.error(place, message, crate::suggest::suggest(word, kinds));
+            checker.error(spanned, message, crate::suggest::suggest(word, kinds));
         }
     }
     None
 }
 
-fn aim_named(checker: &mut ErrorCollector, word: &str, place: &Text) -> Option<Target> {
+fn aim_named(checker: &mut ErrorCollector, word: &str, spanned: &Text) -> Option<Target> {
     if AIMS.contains(&word) {
         return Some(Target::from(word));
     }
     let message = format!("unknown target `{}`", shorten(word));
-    checker.reject(place, message, crate::suggest::suggest(word, AIMS))
+    checker.reject(spanned, message, crate::suggest::suggest(word, AIMS))
 }
 
 fn not_too_many(checker: &mut ErrorCollector, raw: &RawRandom, random: &RandomFaults) -> bool {
@@ -137,8 +137,8 @@ fn check_targets(checker: &mut ErrorCollector, raw: &RawRandom, random: &RandomF
     for (kind, _) in &random.faults {
         if possible_aims(random, *kind).next().is_none() {
             let help = format!("possible values: {}", crate::suggest::choice(drawable(*kind), None));
-            let place = &raw.faults.value[kind.name()];
-            checker.error(place, format!("`{kind}` supports none of the targets"), help);
+            let spanned = &raw.faults.value[kind.name()];
+            checker.error(spanned, format!("`{kind}` supports none of the targets"), help);
             fine = false;
         }
     }
@@ -156,7 +156,7 @@ pub(crate) fn possible_aims(random: &RandomFaults, kind: FaultKind) -> impl Iter
 
 fn leaves_a_majority(
     checker: &mut ErrorCollector,
-    place: &Spanned<RawRandom>,
+    spanned: &Spanned<RawRandom>,
     random: &RandomFaults,
     nodes: Option<u8>,
 ) -> bool {
@@ -165,10 +165,10 @@ fn leaves_a_majority(
     }
     if let Some(nodes) = nodes.filter(|nodes| *nodes < NODES_MIN) {
         let message = format!("a cluster with {nodes} nodes has no majority if one of them fails");
-        checker.error(place, message, "write `quorum: may-break`, or use a blueprint with three nodes");
+        checker.error(spanned, message, "write `quorum: may-break`, or use a blueprint with three nodes");
         return false;
     }
-    let Some(targets) = &place.value.targets else { return true };
+    let Some(targets) = &spanned.value.targets else { return true };
     let mut fine = true;
     for word in ["majority", "all"] {
         if let Some(text) = targets.value.get(word).filter(|text| text.value.trim() != "0") {

@@ -4,7 +4,7 @@ use super::action::{api_path, data};
 use super::token_ttl;
 use crate::error_collector::{ErrorCollector, optional};
 use crate::raw::{RawLoad, RawNextRequest, RawSetup};
-use crate::spanned::{Spanned, place};
+use crate::spanned::{Spanned, location};
 use crate::suggest::list;
 use crate::yaml::{Text, shorten};
 use serde_json::Value;
@@ -55,15 +55,15 @@ pub(super) fn check(
 
 fn no_request_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Option<()> {
     let keys = [
-        ("name", place(&raw.name)),
-        ("method", place(&raw.method)),
-        ("path", place(&raw.path)),
-        ("body", place(&raw.body)),
-        ("as", place(&raw.bearer)),
-        ("status", place(&raw.status)),
-        ("returns", place(&raw.returns)),
-        ("then", place(&raw.then)),
-        ("setup", place(&raw.setup)),
+        ("name", location(&raw.name)),
+        ("method", location(&raw.method)),
+        ("path", location(&raw.path)),
+        ("body", location(&raw.body)),
+        ("as", location(&raw.bearer)),
+        ("status", location(&raw.status)),
+        ("returns", location(&raw.returns)),
+        ("then", location(&raw.then)),
+        ("setup", location(&raw.setup)),
     ];
     let Some((key, at)) = keys.into_iter().find_map(|(key, at)| Some((key, at?))) else { return Some(()) };
     let message = format!("the workload `{workload}` does not support `{key}`");
@@ -99,7 +99,8 @@ fn request(checker: &mut ErrorCollector, raw: &RawLoad, workload: &mut Workload)
         let help = "add what follows `/v1/`, such as `path: \"{mount}/data/{path}\"`";
         return checker.reject(&raw.workload, "`path` is missing for the workload `request`", help);
     };
-    let path = api_path(checker, text).filter(|path| placeholders_fit(checker, text, path, Place::InClear));
+    let path =
+        api_path(checker, text).filter(|path| placeholders_fit(checker, text, path, RequestPart::InClear));
     let method = method(checker, raw.method.as_ref(), raw.body.is_some());
     let setup = raw.setup.iter().flat_map(|setup| &setup.value);
     let setup: Vec<_> = setup.map(|write| setup_write(checker, write)).collect();
@@ -158,7 +159,7 @@ fn chain(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Opt
     }
     let next = |raw: &RawNextRequest| {
         let path = api_path(checker, &raw.path)
-            .filter(|path| placeholders_fit(checker, &raw.path, path, Place::InClear))?;
+            .filter(|path| placeholders_fit(checker, &raw.path, path, RequestPart::InClear))?;
         let method = method(checker, raw.method.as_ref(), raw.body.is_some())?;
         let body = raw.body.as_ref().map_or(Some(Value::Null), |raw| body(checker, raw, method))?;
         Some(RequestSpec { method, path, body, ..RequestSpec::default() })
@@ -168,7 +169,7 @@ fn chain(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Opt
 
 fn setup_write(checker: &mut ErrorCollector, raw: &RawSetup) -> Option<SetupWrite> {
     let write = api_path(checker, &raw.write)
-        .filter(|path| placeholders_fit(checker, &raw.write, path, Place::Setup));
+        .filter(|path| placeholders_fit(checker, &raw.write, path, RequestPart::Setup));
     Some(SetupWrite { data: data(checker, raw.data.as_ref())?, write: write? })
 }
 
@@ -177,7 +178,7 @@ fn body(checker: &mut ErrorCollector, raw: &Spanned<Value>, method: Method) -> O
         let help = "write for example `body: { data: { a: \"{value}\" } }`";
         return checker.reject(raw, "`body` must be a mapping", help);
     }
-    let of_values = if method.has_body() { Place::Hashed } else { Place::InClear };
+    let of_values = if method.has_body() { RequestPart::Hashed } else { RequestPart::InClear };
     let mut open = vec![&raw.value];
     let mut fine = true;
     while let Some(value) = open.pop() {
@@ -186,7 +187,7 @@ fn body(checker: &mut ErrorCollector, raw: &Spanned<Value>, method: Method) -> O
             Value::Array(values) => open.extend(values),
             Value::Object(fields) => {
                 fine &= fields.keys().all(|name| is_quoted(checker, raw, name, &fields[name]));
-                fine &= fields.keys().all(|name| placeholders_fit(checker, raw, name, Place::InClear));
+                fine &= fields.keys().all(|name| placeholders_fit(checker, raw, name, RequestPart::InClear));
                 open.extend(fields.values());
             }
             _ => {}
@@ -207,15 +208,21 @@ fn is_quoted(checker: &mut ErrorCollector, at: &Spanned<Value>, name: &str, valu
 
 /// Where a text ends up.
 #[derive(Clone, Copy, PartialEq)]
-enum Place {
+enum RequestPart {
     Setup,
     /// Audit logs show it.
     InClear,
     Hashed,
 }
 
-fn placeholders_fit<T>(checker: &mut ErrorCollector, at: &Spanned<T>, text: &str, place: Place) -> bool {
-    let fits = |it: Placeholder| place == Place::Hashed || place == Place::InClear && !it.is_secret();
+fn placeholders_fit<T>(
+    checker: &mut ErrorCollector,
+    at: &Spanned<T>,
+    text: &str,
+    place: RequestPart,
+) -> bool {
+    let fits =
+        |it: Placeholder| place == RequestPart::Hashed || place == RequestPart::InClear && !it.is_secret();
     let changing = Placeholder::ALL.into_iter().filter(|(_, it)| fits(*it)).map(|(word, _)| word);
     let known: Vec<&str> = CONSTANT.into_iter().chain(changing).collect();
     // Double braces are templates of the server.
@@ -226,7 +233,7 @@ fn placeholders_fit<T>(checker: &mut ErrorCollector, at: &Spanned<T>, text: &str
     let mut words = words.filter(is_word).map(|word| format!("{{{word}}}"));
     let Some(word) = words.find(|word| !known.contains(&word.as_str())) else { return true };
     let message = match Placeholder::ALL.iter().any(|(known, _)| *known == word) {
-        true if place == Place::Setup => format!("`{word}` has no value before the load"),
+        true if place == RequestPart::Setup => format!("`{word}` has no value before the load"),
         true => {
             format!("`{word}` is a secret, and audit logs show paths, queries and names of fields in clear")
         }

@@ -103,8 +103,8 @@ impl RuleSet {
         for group in &groups {
             let of_group = labels(&mut checker, group.labels.as_ref());
             for line in group.rules.iter().flatten() {
-                let RawRule { name, working, why, source, .. } = &line.value;
-                for text in [name, working, why, source].into_iter().flatten() {
+                let RawRule { name, working, reason, source, .. } = &line.value;
+                for text in [name, working, reason, source].into_iter().flatten() {
                     let help = "its rules have `alert` or `record`, `expr`, `for`, `keep_firing_for`, \
                                 `labels` and `annotations`";
                     checker.error(text, "Prometheus does not know this key", help);
@@ -170,14 +170,14 @@ fn alert(
     let wait = duration(checker, raw.wait.as_ref()).unwrap_or_default();
     let documented = expression(checker, raw.expr.as_ref());
     let working = expression(checker, raw.working.as_ref());
-    let why = optional(&raw.why, |text| checker.not_blank(text, "reason"));
+    let reason = optional(&raw.reason, |text| checker.not_blank(text, "reason"));
     let source =
         raw.source.as_ref().map_or(Some(document.to_owned()), |text| checker.not_blank(text, "source"));
     let documented = documented?;
     let working = working?;
-    let why = why?;
-    let working = match (working, why) {
-        (Some(expr), Some(why)) => Some(WorkingExpression { expr, why }),
+    let reason = reason?;
+    let working = match (working, reason) {
+        (Some(expr), Some(reason)) => Some(WorkingExpression { expr, why: reason }),
         (Some(_), None) => {
             let help = "explain in `why` what is wrong with the documented expression, or how the \
                         description was interpreted";

@@ -32,13 +32,13 @@ pub(crate) fn replace(blueprint: &mut Blueprint, kind: SealKind, reason: &str) {
     }
     let replaced = |deviation: &&mut Deviation| deviation.documented.to_lowercase().contains(DOCUMENTED);
     for deviation in blueprint.deviations.iter_mut().filter(replaced) {
-        deviation.tested = words(kind).to_owned();
+        deviation.tested = describe(kind).to_owned();
         deviation.why = format!("{reason}. A cloud KMS needs an account.");
     }
 }
 
 /// The seal as text.
-pub(crate) fn words(kind: SealKind) -> &'static str {
+pub(crate) fn describe(kind: SealKind) -> &'static str {
     match kind {
         SealKind::Shamir => "Shamir seal, unsealed with key shares",
         SealKind::Transit => "transit seal: a second server keeps the key, and nodes unseal themselves",

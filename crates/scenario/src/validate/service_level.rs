@@ -6,7 +6,7 @@ use vaultquake_model::{Load, Phase, Route, ScenarioFeatures, ServiceLevel, Step,
 /// `None`.
 pub(crate) fn missing(level: &ServiceLevel, features: &ScenarioFeatures) -> Option<(String, String)> {
     let ScenarioFeatures { load, timeline, has_actions, .. } = *features;
-    let reason = |why: &str, help: &str| Some((why.to_owned(), help.to_owned()));
+    let reason = |reason: &str, help: &str| Some((reason.to_owned(), help.to_owned()));
     let has_faults = timeline.is_some_and(|steps| !steps.is_empty());
     let has_ramp = load.is_some_and(|load| load.iter().any(|load| load.rate.ramp_length().is_some()));
     if level.is_latency() && level.phase.is_none() && has_faults {

@@ -16,8 +16,8 @@ pub(crate) fn put_in_place(
         scenario.deployment.storage = checker.variant(text, "storage", &Storage::ALL, Storage::name)?;
     }
     if let Some(text) = commit(raw) {
-        let words = [("on", false), ("off", true)];
-        scenario.deployment.asynchronous_commit = checker.one_of(text, "value", words)?;
+        let choices = [("on", false), ("off", true)];
+        scenario.deployment.asynchronous_commit = checker.one_of(text, "value", choices)?;
     }
     Some(())
 }

@@ -13,10 +13,10 @@ pub(crate) fn several(
     nodes: Option<u8>,
 ) -> Option<Target> {
     let fault = given.kind;
-    let place = &given.aim;
+    let aim = &given.aim;
     if list.is_empty() {
         let help = format!("name the nodes that it hits, such as `{fault}: [leader, follower]`");
-        return checker.reject(place, format!("`{fault}` has no target"), help);
+        return checker.reject(aim, format!("`{fault}` has no target"), help);
     }
     check_all(list, |text| can_be_listed(checker, text, nodes))?;
     // Several followers are different nodes.
@@ -34,12 +34,12 @@ pub(crate) fn several(
         let possible = usize::from(nodes.saturating_sub(1));
         if followers > possible {
             let message = format!("{followers} followers are too many for a blueprint of {nodes} nodes");
-            return checker.reject(place, message, format!("name `follower` at most {possible} times"));
+            return checker.reject(aim, message, format!("name `follower` at most {possible} times"));
         }
         // The others replace the lost nodes, or are what the nodes are cut off from.
         if matches!(fault, FaultKind::Lose | FaultKind::Isolate) && list.len() >= usize::from(nodes) {
             let message = format!("`{fault}` must leave at least one node alone");
-            return checker.reject(place, message, "remove a target from the list");
+            return checker.reject(aim, message, "remove a target from the list");
         }
     }
     let mut targets: Vec<Target> = list.iter().map(|text| Target::from(text.value.as_str())).collect();

@@ -410,9 +410,9 @@ fn no_overlap(checker: &mut ErrorCollector, placed: &[(&Spanned<RawStep>, Step)]
     for (index, (line, later)) in placed.iter().enumerate() {
         let conflict = placed[..index].iter().find(|(_, earlier)| overlap(earlier, later));
         let Some((earlier_line, earlier)) = conflict else { continue };
-        let place = format!("line {}", earlier_line.referenced.line());
+        let location = format!("line {}", earlier_line.referenced.line());
         let message = format!(
-            "`{}: {}` may start while `{}: {}` ({place}) is still active",
+            "`{}: {}` may start while `{}: {}` ({location}) is still active",
             later.fault, later.target, earlier.fault, earlier.target
         );
         let help = if !earlier.when.is_due() {

@@ -135,8 +135,8 @@ mod tests {
     fn words_and_tags_filter_the_list() {
         let all = shipped().unwrap();
         let chosen = |words: &[&str], tag: Option<&str>| {
-            let words = words.iter().map(|word| word.to_string()).collect();
-            let args = ScenariosArgs { words, tag: tag.map(str::to_owned), command: None };
+            let search_terms = words.iter().map(|word| word.to_string()).collect();
+            let args = ScenariosArgs { words: search_terms, tag: tag.map(str::to_owned), command: None };
             all.iter().filter(|row| row.is_wanted(&args)).map(|row| row.name.as_str()).collect::<Vec<_>>()
         };
         assert!(chosen(&["Postgres"], None).contains(&"leases/lease-revoked"));

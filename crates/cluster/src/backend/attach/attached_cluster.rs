@@ -167,8 +167,11 @@ impl AttachCluster {
     pub(super) fn token(&self) -> Result<String, ClusterError> {
         match &self.file.token {
             Some(token) => Ok(token.0.clone()),
-            None => read_token(&self.file.token_file).map_err(|why| {
-                ClusterError::Failed(format!("{}: {why}", self.source().pick("token_file", "--token-file")))
+            None => read_token(&self.file.token_file).map_err(|reason| {
+                ClusterError::Failed(format!(
+                    "{}: {reason}",
+                    self.source().pick("token_file", "--token-file")
+                ))
             }),
         }
     }
@@ -181,8 +184,8 @@ impl AttachCluster {
             return Ok(Credentials { threshold, ..Credentials::default() });
         };
         let setting = self.source().pick("unseal_keys_file", "--keys");
-        let failed = |why: &dyn std::fmt::Display| ClusterError::Failed(format!("{setting}: {why}"));
-        let unseal_keys = read_unseal_keys(path).map_err(|why| failed(&why))?;
+        let failed = |reason: &dyn std::fmt::Display| ClusterError::Failed(format!("{setting}: {reason}"));
+        let unseal_keys = read_unseal_keys(path).map_err(|reason| failed(&reason))?;
         if unseal_keys.len() < threshold {
             let path = path.display();
             let given = unseal_keys.len();
@@ -291,7 +294,7 @@ impl Cluster for AttachCluster {
 
     fn lacks(&self, ability: Ability) -> Option<String> {
         match &self.standing {
-            Consent::NotDisposable(why) | Consent::Mismatch(why) => return Some(why.clone()),
+            Consent::NotDisposable(reason) | Consent::Mismatch(reason) => return Some(reason.clone()),
             Consent::Silent => return Some("no node reports its cluster id".into()),
             Consent::Disposable => {}
         }
@@ -323,7 +326,7 @@ impl Cluster for AttachCluster {
             Ability::Replace => self.lacks_hooks(&[HookName::Upgrade]),
             _ => capabilities::of_attach(ability)
                 .lacks()
-                .map(|why| self.source().pick(why, NOT_FOR_PODS.to_owned())),
+                .map(|reason| self.source().pick(reason, NOT_FOR_PODS.to_owned())),
         }
     }
 
@@ -362,10 +365,10 @@ impl Cluster for AttachCluster {
 
     async fn before_seal(&self, id: &NodeId) -> Result<(), ClusterError> {
         if self.unseals_itself {
-            let why = format!(
+            let reason = format!(
                 "{id} unseals itself, but after a seal through the API it would do so only when restarted"
             );
-            return Err(ClusterError::NotApplicable(why));
+            return Err(ClusterError::NotApplicable(reason));
         }
         let (_, spec) = self.find(id)?;
         let cluster_id = self.permit(false).await?;
@@ -418,9 +421,12 @@ mod tests {
         ] {
             file.disposable = disposable.map(str::to_owned);
             let folder = fake.folder.path();
-            let why =
+            let reason =
                 AttachCluster::attach(&file, folder, folder, None).await.unwrap().lacks(ability).unwrap();
-            assert!(why.ends_with(ending) && !why.contains("attach") && !why.contains("hook"), "{why}");
+            assert!(
+                reason.ends_with(ending) && !reason.contains("attach") && !reason.contains("hook"),
+                "{reason}"
+            );
         }
     }
 
@@ -436,13 +442,13 @@ mod tests {
         let other = "cd".repeat(33);
         std::fs::write(&path, format!("Unseal Key 1: {one}\nUnseal Key 2: {other}\n")).unwrap();
         assert_eq!(cluster.unseal_keys().unwrap().unseal_keys.len(), 2);
-        for (text, why) in [
+        for (text, reason) in [
             (format!("{one}\n{one}\n"), "contains 1 unseal key, but 2 are needed"),
             (format!("{one}\ns.madeUpMadeUpMadeUpMadeU\n"), ":2: this is a token"),
         ] {
             std::fs::write(&path, text).unwrap();
             let error = cluster.unseal_keys().err().unwrap().to_string();
-            assert!(error.contains(why) && error.contains(&path.display().to_string()), "{error}");
+            assert!(error.contains(reason) && error.contains(&path.display().to_string()), "{error}");
         }
     }
 }

@@ -122,7 +122,7 @@ impl AttachCluster {
         }
         let before = react(node, ANSWER_WITHIN).await;
         if before != Reaction::Answers {
-            let shown = before.in_words();
+            let shown = before.describe();
             return Err(ClusterError::NotApplicable(format!("{id} was not running before: it {shown}")));
         }
         let cluster_id = self.permit(false).await?;
@@ -176,7 +176,7 @@ impl AttachCluster {
             }
             Err(reaction) => Err(ClusterError::Failed(format!(
                 "hook `{name}` exited 0, but the state of {id} is unknown: it {}",
-                reaction.in_words()
+                reaction.describe()
             ))),
             Ok(Reaction::Refuses) if harm == OpenFault::Pause => Err(ClusterError::Failed(format!(
                 "hook `{name}` exited 0 but {id} refuses connections: it is not paused, it is down"
@@ -197,7 +197,7 @@ impl AttachCluster {
             "hook `{}` of {id} exited 0 after {} ms; {id} {} {} ms after the hook began{}",
             hook.name(),
             ran.as_millis(),
-            seen.in_words(),
+            seen.describe(),
             at.elapsed().as_millis(),
             self.hooks.evidence(hook, id)
         );
@@ -217,7 +217,7 @@ impl AttachCluster {
                 return Err(ClusterError::NotApplicable(format!("{id} is {up}: it answers")));
             }
             Reaction::Unknown => {
-                let shown = Reaction::Unknown.in_words();
+                let shown = Reaction::Unknown.describe();
                 return Err(ClusterError::Failed(format!("cannot tell whether {id} is {up}: it {shown}")));
             }
             _ => {}
@@ -232,7 +232,7 @@ impl AttachCluster {
                 "hook `{}` exited 0 but {id} does not answer within {} s: it {}",
                 hook.name(),
                 BACK_WITHIN.as_secs(),
-                reaction.in_words()
+                reaction.describe()
             ))),
         }
     }
@@ -253,8 +253,8 @@ impl AttachCluster {
 async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> {
     match react(node, ANSWER_WITHIN).await {
         Reaction::Answers => {}
-        gone if gone.is_gone() => return Ok(gone.in_words().to_owned()),
-        unknown => return Err(format!("it {}", unknown.in_words())),
+        gone if gone.is_gone() => return Ok(gone.describe().to_owned()),
+        unknown => return Err(format!("it {}", unknown.describe())),
     }
     match health(node).await.and_then(|body| body["version"].as_str().map(str::to_owned)) {
         Some(reported) if reported == version => Ok(format!("answers with version {reported}")),

@@ -20,7 +20,7 @@ pub enum Reaction {
 }
 
 impl Reaction {
-    pub fn in_words(self) -> &'static str {
+    pub fn describe(self) -> &'static str {
         match self {
             Reaction::Answers => "answers",
             Reaction::Refuses => "refuses connections",

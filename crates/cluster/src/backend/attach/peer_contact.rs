@@ -113,7 +113,8 @@ impl<'a> Contact<'a> {
     }
 
     async fn look(&self) -> NodeStates {
-        let (own, others) = tokio::join!(standing(&self.client), join_all(self.others.iter().map(standing)));
+        let (this_node, others) =
+            tokio::join!(standing(&self.client), join_all(self.others.iter().map(standing)));
         let index = |body: &Value| body["raft_applied_index"].as_u64().unwrap_or(0);
         let leads = |body: &Value| body["is_self"] == true;
         let leader = self.others.iter().zip(&others).find(|(_, body)| body.as_ref().is_some_and(leads));
@@ -122,8 +123,8 @@ impl<'a> Contact<'a> {
             None => None,
         };
         NodeStates {
-            leads: own.as_ref().map(leads),
-            index: own.as_ref().map_or(0, index),
+            leads: this_node.as_ref().map(leads),
+            index: this_node.as_ref().map_or(0, index),
             others: others.iter().flatten().map(index).max().unwrap_or(0),
             silent,
         }

@@ -48,7 +48,7 @@ impl NodeLinks {
             Some(pid)
                 if rustix::process::geteuid().is_root()
                     && !self.options.always_beside
-                    && RunnerContext::own().is_none() =>
+                    && RunnerContext::current().is_none() =>
             {
                 Arc::new(NamespaceOf::process(pid, &self.options.exe).map_err(ClusterError::Failed)?)
             }
@@ -67,7 +67,7 @@ impl NodeLinks {
     }
 
     async fn plan(&self, node: &NodeId, container: &str) -> Result<SidecarPlan, String> {
-        let (image, files) = match RunnerContext::own() {
+        let (image, files) = match RunnerContext::current() {
             Some(runner) => (&runner.image, Vec::new()),
             None => (&self.image, agent_files(&self.options.exe).await?),
         };

@@ -174,7 +174,7 @@ impl DockerCluster {
         let subnet =
             self.engine.create_bridge(&self.owner, &self.network, &candidates(seed), is_internal).await?;
         self.gateway = subnet.gateway();
-        if let Some(runner) = RunnerContext::own() {
+        if let Some(runner) = RunnerContext::current() {
             self.gateway = subnet.runner();
             self.engine.reconnect_container(&runner.container, &self.network, self.gateway).await?;
         }
@@ -295,7 +295,7 @@ impl DockerCluster {
         within: Duration,
         fits: impl Fn(&ContainerState) -> bool,
     ) -> Result<ContainerState, ClusterError> {
-        let every = if RunnerContext::own().is_some() { THROUGH_TUNNEL_EVERY } else { EVERY };
+        let every = if RunnerContext::current().is_some() { THROUGH_TUNNEL_EVERY } else { EVERY };
         let seen = wait_until(what, within, every, || async {
             match self.engine.inspect_container(&slot.container).await {
                 Ok(state) if fits(&state) => Ok(state),
@@ -322,7 +322,7 @@ impl DockerCluster {
         let kills = self.slots.iter().map(|slot| self.engine.signal_container(&slot.container, "SIGKILL"));
         futures_util::future::join_all(kills).await;
         futures_util::future::join_all(self.slots.iter().map(|slot| slot.log.finish())).await;
-        if let Some(runner) = RunnerContext::own() {
+        if let Some(runner) = RunnerContext::current() {
             // If it fails, so does the removal of the network.
             let _ = self.engine.disconnect_container(&runner.container, &self.network).await;
         }
@@ -356,7 +356,7 @@ impl Cluster for DockerCluster {
     }
 
     fn lacks(&self, ability: Ability) -> Option<String> {
-        engine_lacks(&self.engine, RunnerContext::own().is_some(), ability)
+        engine_lacks(&self.engine, RunnerContext::current().is_some(), ability)
     }
 
     async fn signal(&self, id: &NodeId, signal: Signal) -> Result<FaultEvidence, ClusterError> {

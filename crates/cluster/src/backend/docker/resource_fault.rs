@@ -161,7 +161,7 @@ impl DockerCluster {
                     given = Some(trying);
                     trying = limit.max((trying as f64 / MEMORY_STEP) as u64);
                 }
-                Err(error) if !IN_USE.iter().any(|words| error.to_string().contains(words)) => {
+                Err(error) if !IN_USE.iter().any(|phrase| error.to_string().contains(phrase)) => {
                     // The engine learns a little later that the kernel has ended a container.
                     let ended = self.wait_for(slot, "it ends", REACTS_WITHIN, |state| !state.running);
                     if given.is_some() && ended.await.is_ok() {

@@ -26,7 +26,9 @@ impl FrontPorts {
 
     /// The API and cluster ports that a node advertises, given the ports on which it listens.
     pub fn known(&self, index: usize, (api_port, cluster_port): (u16, u16)) -> (u16, u16) {
-        let known = |fronts: &[ReservedPort], own| fronts.get(index).map_or(own, |reserved| reserved.port());
+        let known = |fronts: &[ReservedPort], direct_port| {
+            fronts.get(index).map_or(direct_port, |reserved| reserved.port())
+        };
         (known(&self.clients, api_port), known(&self.peers, cluster_port))
     }
 }

@@ -372,7 +372,7 @@ impl Cluster for ProcessCluster {
         let (node, slot) = self.slot(id)?;
         let posix = match signal {
             Signal::Kill => Posix::KILL,
-            Signal::Stop if self.supervised(id).is_some_and(|own| own.supervisor.stops_by_kill) => {
+            Signal::Stop if self.supervised(id).is_some_and(|process| process.supervisor.stops_by_kill) => {
                 Posix::KILL
             }
             Signal::Stop => Posix::TERM,

@@ -53,12 +53,15 @@ impl Slot {
 
     /// Gives the next start the files of this version. `plugins` are the old folder and the new one.
     pub fn install_files(&self, side: UpgradeSide, plugins: Option<&[PathBuf; 2]>) -> std::io::Result<()> {
-        let own = usize::from(side == UpgradeSide::To);
-        let plugins = plugins.map(|folders| (&folders[1 - own], &folders[own]));
+        let version_index = usize::from(side == UpgradeSide::To);
+        let plugins = plugins.map(|folders| (&folders[1 - version_index], &folders[version_index]));
         let Some(hosted) = &self.hosted else {
             return plugins.map_or(Ok(()), |(_, folder)| set_plugin_directory(&self.folder.config(), folder));
         };
-        hosted.by_version.get().inspect(|launches| hosted.launch.lock().unwrap().clone_from(&launches[own]));
+        hosted
+            .by_version
+            .get()
+            .inspect(|launches| hosted.launch.lock().unwrap().clone_from(&launches[version_index]));
         plugins.inspect(|(other, folder)| hosted.host.files.rebind(other, folder));
         Ok(())
     }

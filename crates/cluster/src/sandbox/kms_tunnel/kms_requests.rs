@@ -138,16 +138,16 @@ impl Kms {
         };
         let address = &self.remote.address;
         let asked = operation.words();
-        let (status, why) = match sent {
+        let (status, reason) = match sent {
             Ok(response) if response.status().is_success() => return Ok(response.into_body()),
             Ok(response) => {
                 let status = response.status().as_u16();
                 let error = self.error_of(response.body());
                 (Some(status), format!("the KMS at {address} does not {asked}: status {status}: {error}"))
             }
-            Err(why) => (None, format!("the KMS at {address} cannot be reached: {why}")),
+            Err(reason) => (None, format!("the KMS at {address} cannot be reached: {reason}")),
         };
-        Err(KmsFailure { status, why, way_out: self.way_out(status) })
+        Err(KmsFailure { status, why: reason, way_out: self.way_out(status) })
     }
 
     fn request(

@@ -184,7 +184,7 @@ impl Shared {
         let mut http = hyper::server::conn::http1::Builder::new();
         let _ = http.keep_alive(false).serve_connection(TokioIo::new(stream), service).await;
         if !has_request.load(Ordering::Relaxed) {
-            self.record(Refusal::Unreadable.words(), KmsOutcome::Refused);
+            self.record(Refusal::Unreadable.description(), KmsOutcome::Refused);
         }
     }
 
@@ -209,8 +209,8 @@ impl Shared {
             admit(&self.kms.api, &self.password, &Request::from_parts(head, body.to_bytes()))
         });
         let (operation, fields) = admitted.map_err(|refusal| {
-            self.record(refusal.words(), KmsOutcome::Refused);
-            (403, format!("the sandbox refuses {}", refusal.words()))
+            self.record(refusal.description(), KmsOutcome::Refused);
+            (403, format!("the sandbox refuses {}", refusal.description()))
         })?;
         if !self.ledger.lock().unwrap().is_open() {
             self.record(operation.words(), KmsOutcome::Closed);
@@ -250,8 +250,8 @@ mod tests {
             "POST t/encrypt/k" => Some((200, json!({}))),
             _ => Some((500, json!({ "errors": ["hunter2 is busy"] }))),
         });
-        let place = tempfile::tempdir().unwrap();
-        let folder = place.path().join("long".repeat(40));
+        let directory = tempfile::tempdir().unwrap();
+        let folder = directory.path().join("long".repeat(40));
         std::fs::create_dir(&folder).unwrap();
         relay.listen(&folder).unwrap();
         let seal = CopySeal::set_up(relay.plan(), &folder).unwrap();

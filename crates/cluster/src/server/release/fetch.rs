@@ -42,8 +42,8 @@ pub(super) fn public_roots() -> Result<RootCertStore, ReleaseError> {
     let (added, _) = roots.add_parsable_certificates(found.certs);
     match added {
         0 => {
-            let why = found.errors.first().map(|error| format!(" ({error})")).unwrap_or_default();
-            Err(ReleaseError::NoRoots { why })
+            let reason = found.errors.first().map(|error| format!(" ({error})")).unwrap_or_default();
+            Err(ReleaseError::NoRoots { why: reason })
         }
         _ => Ok(roots),
     }
@@ -52,8 +52,10 @@ pub(super) fn public_roots() -> Result<RootCertStore, ReleaseError> {
 impl Fetcher {
     /// `folder` is the address of the folder with all files, and ends with a slash.
     pub fn new(folder: Url, roots: RootCertStore, silence_max: Duration) -> Result<Self, ReleaseError> {
-        let failed =
-            |why: &dyn std::fmt::Display| ReleaseError::Network { url: shown(&folder), why: why.to_string() };
+        let failed = |reason: &dyn std::fmt::Display| ReleaseError::Network {
+            url: shown(&folder),
+            why: reason.to_string(),
+        };
         let mut builder = external_http::client(roots)
             .map_err(|error| failed(&error))?
             .redirect(Policy::limited(REDIRECTS_MAX))
@@ -85,8 +87,8 @@ impl Fetcher {
             while let Some(chunk) = response.chunk().await.map_err(|error| self.failed(name, error))? {
                 content.extend_from_slice(&chunk);
                 if content.len() > SMALL_LEN_MAX {
-                    let why = format!("it is larger than {} KiB", SMALL_LEN_MAX >> 10);
-                    return Err(ReleaseError::Network { url: self.shown(name), why });
+                    let reason = format!("it is larger than {} KiB", SMALL_LEN_MAX >> 10);
+                    return Err(ReleaseError::Network { url: self.shown(name), why: reason });
                 }
             }
             Ok(content)
@@ -111,7 +113,7 @@ impl Fetcher {
     }
 
     fn failed(&self, name: &str, error: reqwest::Error) -> ReleaseError {
-        let why = if error.is_timeout() && !error.is_connect() {
+        let reason = if error.is_timeout() && !error.is_connect() {
             format!(
                 "nothing came for {:.0?}, or not all of it within {} min",
                 self.silence_max,
@@ -120,7 +122,7 @@ impl Fetcher {
         } else {
             external_http::reason(&error)
         };
-        ReleaseError::Network { url: self.shown(name), why }
+        ReleaseError::Network { url: self.shown(name), why: reason }
     }
 }
 

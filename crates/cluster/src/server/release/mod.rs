@@ -115,9 +115,9 @@ pub(super) fn unpacked(
         Err(ExtractError::Write(error)) => {
             Err(ServerError::write(PRODUCT, "write into", &slot.folder(), error))
         }
-        Err(ExtractError::Package(why)) => {
+        Err(ExtractError::Package(reason)) => {
             let _ = fs::remove_file(slot.package());
-            Err(ReleaseError::Package { why }.into())
+            Err(ReleaseError::Package { why: reason }.into())
         }
     }
 }

@@ -25,16 +25,16 @@ pub(super) fn check(
     search_path: &OsStr,
 ) -> Result<(), ReleaseError> {
     let gpgv = find_in_path("gpgv", search_path).ok_or(ReleaseError::GpgvMissing)?;
-    let bad_key = |why: String| ReleaseError::Key { path: key.to_owned(), why };
+    let bad_key = |reason: String| ReleaseError::Key { path: key.to_owned(), why: reason };
     let keys = fs::read(key).map_err(|error| bad_key(error.to_string()))?;
-    let keys = without_armour(&keys).map_err(|why| bad_key(why.to_owned()))?;
+    let keys = without_armour(&keys).map_err(|reason| bad_key(reason.to_owned()))?;
 
-    let place = tempfile::tempdir().map_err(ReleaseError::Gpgv)?;
+    let folder = tempfile::tempdir().map_err(ReleaseError::Gpgv)?;
     let mut command = Command::new(gpgv);
-    command.args(["--status-fd", "1", "--homedir"]).arg(place.path()).env("LC_ALL", "C");
+    command.args(["--status-fd", "1", "--homedir"]).arg(folder.path()).env("LC_ALL", "C");
     command.arg("--keyring");
     for (name, content) in [("keys", keys.as_slice()), ("signature", signature), ("list", list)] {
-        let path = place.path().join(name);
+        let path = folder.path().join(name);
         fs::write(&path, content).map_err(ReleaseError::Gpgv)?;
         command.arg(path);
     }

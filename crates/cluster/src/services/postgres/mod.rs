@@ -54,7 +54,7 @@ pub struct Database {
     server: ServerAccess,
     mark: String,
     /// `None` for the database in an attach file.
-    own: Option<Mutex<Instance>>,
+    instance: Option<Mutex<Instance>>,
 }
 
 impl Database {
@@ -99,7 +99,8 @@ impl Database {
             username: SERVER_USER.to_owned(),
             password: server_password.clone(),
         };
-        let mut database = Self { operator, server, mark: random_run_id(), own: Some(Mutex::new(instance)) };
+        let mut database =
+            Self { operator, server, mark: random_run_id(), instance: Some(Mutex::new(instance)) };
         database.bring_back().await?;
         let session = database.session().await.map_err(|error| PostgresError::failed("reach it", error))?;
         let statements = [
@@ -120,14 +121,14 @@ impl Database {
         let no_url = |error| PostgresError::failed("use the URL of the attach file", error);
         let mut operator: Config = file.url.parse().map_err(no_url)?;
         operator.password(&password).connect_timeout(CONNECT_WITHIN);
-        let (username, place) = user_and_place(&file.server_url)
+        let (username, address) = user_and_address(&file.server_url)
             .ok_or_else(|| PostgresError::Failed("the attach file's server_url names no user".to_owned()))?;
         let server = ServerAccess {
-            connection_url: format!("postgresql://{{{{username}}}}:{{{{password}}}}@{place}"),
+            connection_url: format!("postgresql://{{{{username}}}}:{{{{password}}}}@{address}"),
             username,
             password,
         };
-        let database = Self { operator, server, mark: random_run_id(), own: None };
+        let database = Self { operator, server, mark: random_run_id(), instance: None };
         let reached = database.session().await;
         reached.map_err(|error| PostgresError::failed("reach the database of the attach file", error))?;
         Ok(database)
@@ -164,13 +165,13 @@ impl Database {
     pub(super) async fn query_at(&self, address: SocketAddr) -> Result<()> {
         match try_login(&self.url_at(address).parse().map_err(|error| reason(&error))?).await {
             Login::Worked => Ok(()),
-            Login::Refused(why) | Login::Unclear(why) => Err(why.into()),
+            Login::Refused(reason) | Login::Unclear(reason) => Err(reason.into()),
         }
     }
 
     /// The id of its first process, while that runs.
     pub(super) async fn pid(&self) -> Option<u32> {
-        self.own.as_ref()?.lock().await.pid()
+        self.instance.as_ref()?.lock().await.pid()
     }
 
     /// A mark that must be part of the name of every role that the server creates.
@@ -206,10 +207,10 @@ impl Database {
     }
 
     async fn end(&self, signal: Signal) -> Result<(Instant, String), PostgresError> {
-        let own = self.own.as_ref().ok_or_else(|| {
+        let instance = self.instance.as_ref().ok_or_else(|| {
             PostgresError::Failed("the database of an attach file is never stopped".to_owned())
         })?;
-        let (asked, ended) = own.lock().await.end(signal).await?;
+        let (asked, ended) = instance.lock().await.end(signal).await?;
         match self.session().await {
             Err(error) => Ok((asked, format!("{ended}; then {error}"))),
             Ok(_) => Err(PostgresError::failed("end it", "it still accepts connections")),
@@ -218,7 +219,7 @@ impl Database {
 
     /// Starts the database again and waits until it responds.
     pub async fn bring_back(&self) -> Result<String, PostgresError> {
-        let own = self.own.as_ref().ok_or_else(|| {
+        let own = self.instance.as_ref().ok_or_else(|| {
             PostgresError::Failed("the database of an attach file is never started".to_owned())
         })?;
         let mut instance = own.lock().await;
@@ -254,9 +255,9 @@ pub(super) fn secret() -> String {
 }
 
 /// The user in a URL, and everything after the `@`.
-fn user_and_place(url: &str) -> Option<(String, &str)> {
-    let (user, place) = url.split_once("://")?.1.split_once('@')?;
-    if !user.is_empty() && !place.is_empty() { Some((user.to_owned(), place)) } else { None }
+fn user_and_address(url: &str) -> Option<(String, &str)> {
+    let (user, address) = url.split_once("://")?.1.split_once('@')?;
+    if !user.is_empty() && !address.is_empty() { Some((user.to_owned(), address)) } else { None }
 }
 
 /// The innermost cause. The outer errors only say that connecting failed.
@@ -274,8 +275,8 @@ mod tests {
 
     #[test]
     fn the_user_is_taken_out_of_the_servers_url() {
-        let (user, place) = user_and_place("postgres://app@db.example:5432/x?sslmode=require").unwrap();
-        assert_eq!((user.as_str(), place), ("app", "db.example:5432/x?sslmode=require"));
-        assert_eq!(user_and_place("postgres://db.example/x"), None);
+        let (user, address) = user_and_address("postgres://app@db.example:5432/x?sslmode=require").unwrap();
+        assert_eq!((user.as_str(), address), ("app", "db.example:5432/x?sslmode=require"));
+        assert_eq!(user_and_address("postgres://db.example/x"), None);
     }
 }

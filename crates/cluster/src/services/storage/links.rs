@@ -58,21 +58,21 @@ impl StorageLinks {
     async fn probe(&self, node: &NodeId, listen: SocketAddr, asked: &Impairment) -> Done<String> {
         let seen =
             self.proxy.probe(&Party::Clients, &Party::Node(node.clone()), listen).await.map_err(failed)?;
-        let mut words = format!("{} of {} from {node}", seen.delays_ms.len(), seen.sent);
+        let mut evidence = format!("{} of {} from {node}", seen.delays_ms.len(), seen.sent);
         let fastest_ms = seen.delays_ms.first();
         if !asked.delay.0.is_zero()
             && let Some(ms) = fastest_ms
         {
-            words += &format!(" after at least {ms:.0} ms");
+            evidence += &format!(" after at least {ms:.0} ms");
         }
         let fits = match fastest_ms {
             None => asked.cut.is_some(),
             Some(ms) => asked.cut.is_none() && *ms >= asked.delay.as_ms(),
         };
         if fits {
-            Ok(words)
+            Ok(evidence)
         } else {
-            Err(failed(format!("the link should be {}, but {words} arrived", asked.words())))
+            Err(failed(format!("the link should be {}, but {evidence} arrived", asked.words())))
         }
     }
 }

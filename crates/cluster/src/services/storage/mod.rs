@@ -288,11 +288,11 @@ impl SharedStorage for StorageServer {
         let Ok(pid) = self.running() else { return };
         let _ = process_tree::resume(pid);
         if let Server::Postgresql(database) = &self.server
-            && let Err(why) =
+            && let Err(reason) =
                 postgresql::export(database, self.used_table.get(), &self.data.join("rows")).await
         {
             // The search for secrets then misses its control word, and does not pass.
-            tracing::info!("the rows of PostgreSQL were not saved: {why}");
+            tracing::info!("the rows of PostgreSQL were not saved: {reason}");
         }
         let _ = self.end(true).await;
         let _ = self.disk.as_deref().map(MountedDisk::close);

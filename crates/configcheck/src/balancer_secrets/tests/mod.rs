@@ -19,7 +19,7 @@ fn copy(replace: Replace, text: &str) -> (String, bool) {
     let mut file = EditedFile::new(&ConfigFile { path: "a".into(), text: text.replace(['«', '»'], "") });
     replace(&mut file);
     assert_eq!(file.text.matches('\n').count(), text.matches('\n').count());
-    let is_decisive = file.differences(&file.text).iter().any(|own| own.can_change_result);
+    let is_decisive = file.differences(&file.text).iter().any(|difference| difference.can_change_result);
     (file.text, is_decisive)
 }
 

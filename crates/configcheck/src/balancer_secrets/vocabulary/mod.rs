@@ -9,7 +9,7 @@ pub static NGINX: LazyLock<Vocabulary> = LazyLock::new(|| Vocabulary::read(inclu
 
 /// The heading under which a file lists a word.
 #[derive(Clone, Copy, PartialEq)]
-pub enum Group {
+pub enum KeywordGroup {
     /// It begins a statement that takes no free text.
     Setting,
     /// It is any other directive of nginx.
@@ -20,26 +20,26 @@ pub enum Group {
 }
 
 /// The words are in lower case.
-pub struct Vocabulary(HashMap<&'static str, Group>);
+pub struct Vocabulary(HashMap<&'static str, KeywordGroup>);
 
 impl Vocabulary {
-    fn read(own: &'static str) -> Self {
+    fn read(listed: &'static str) -> Self {
         let mut words = HashMap::new();
-        let mut group = Group::Word;
-        let lines = own.lines().chain(include_str!("http.txt").lines());
+        let mut group = KeywordGroup::Word;
+        let lines = listed.lines().chain(include_str!("http.txt").lines());
         for word in lines.filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace) {
             match word {
-                "[settings]" => group = Group::Setting,
-                "[directives]" => group = Group::Directive,
-                "[numbers]" => group = Group::Number,
-                "[words]" => group = Group::Word,
+                "[settings]" => group = KeywordGroup::Setting,
+                "[directives]" => group = KeywordGroup::Directive,
+                "[numbers]" => group = KeywordGroup::Number,
+                "[words]" => group = KeywordGroup::Word,
                 _ => _ = words.entry(word).or_insert(group),
             }
         }
         Self(words)
     }
 
-    pub fn group(&self, word: &str) -> Option<Group> {
+    pub fn group(&self, word: &str) -> Option<KeywordGroup> {
         self.0.get(&*word.to_lowercase()).copied()
     }
 
@@ -48,7 +48,8 @@ impl Vocabulary {
     pub fn is_misspelt(&self, word: &str, must_be_keyword: bool) -> bool {
         let known = || self.0.keys().copied();
         word.chars().all(|letter| letter.is_ascii_lowercase() || "-_.".contains(letter))
-            && (known().any(|own| own.len().abs_diff(word.len()) < 2 && is_near_miss(own, word))
-                || must_be_keyword && nearest(word, known()).is_some())
+            && (known().any(|known_word| {
+                known_word.len().abs_diff(word.len()) < 2 && is_near_miss(known_word, word)
+            }) || must_be_keyword && nearest(word, known()).is_some())
     }
 }

@@ -121,9 +121,9 @@ impl Agent {
     }
 
     /// Whether the agent's log contains these words, in upper or lower case.
-    pub fn says(&self, words: &str) -> Response {
+    pub fn says(&self, phrase: &str) -> Response {
         let log = self.file("agent.log").unwrap_or_default().to_lowercase();
-        let logged = if log.contains(&words.to_lowercase()) { "yes" } else { "not yet" };
+        let logged = if log.contains(&phrase.to_lowercase()) { "yes" } else { "not yet" };
         self.ctx.seen("the agent's log", json!({ "logged": logged }))
     }
 

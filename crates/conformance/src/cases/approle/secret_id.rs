@@ -18,8 +18,8 @@ pub fn register(cases: &mut Cases) {
         let made = ctx.post(&path, json!({})).await?;
         let first = made.is(200)?.text("/data/secret_id")?;
         made.has("/data/secret_id_num_uses", 0)?.has("/data/secret_id_ttl", 0)?;
-        let words = "is a different string of the same length";
-        made.that("/data/secret_id_accessor", words, other_than(&first))?;
+        let phrase = "is a different string of the same length";
+        made.that("/data/secret_id_accessor", phrase, other_than(&first))?;
         let second = ctx.post(&path, json!({})).await?;
         second.is(200)?.that("/data/secret_id", "is different", other_than(&first))?;
         let role_id = approle.role_id().await?;

@@ -8,9 +8,9 @@ use serde_json::{Value, json};
 use vaultquake_cluster::services::Kubernetes;
 
 /// Expects a refusal with one of these statuses and no token.
-async fn is_refused(auth: &KubernetesAuth, jwt: &str, statuses: &[u16], words: &str) -> Checked {
+async fn is_refused(auth: &KubernetesAuth, jwt: &str, statuses: &[u16], phrase: &str) -> Checked {
     let refused = auth.login(ROLE, jwt).await?;
-    refused.is_one_of(statuses)?.error_has(words)?.lacks("/auth/client_token")?.lacks("/auth")?;
+    refused.is_one_of(statuses)?.error_has(phrase)?.lacks("/auth/client_token")?.lacks("/auth")?;
     Ok(())
 }
 

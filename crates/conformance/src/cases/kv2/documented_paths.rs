@@ -61,12 +61,12 @@ pub fn register(cases: &mut Cases) {
     let meaning = "`secret/data/{environment}/{service_name}/{key}` separates environments and services";
     cases.add("kv2/places/config-service-path", Source::ConfigService, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let places = ["production/asr-service/api_key", "development/asr-service/api_key"];
-        for place in places {
-            kv.put(place, json!({ "value": place })).await?.is(200)?.has("/data/version", 1)?;
+        let paths = ["production/asr-service/api_key", "development/asr-service/api_key"];
+        for secret_path in paths {
+            kv.put(secret_path, json!({ "value": secret_path })).await?.is(200)?.has("/data/version", 1)?;
         }
-        for place in places {
-            kv.get(place).await?.is(200)?.has("/data/data/value", place)?;
+        for secret_path in paths {
+            kv.get(secret_path).await?.is(200)?.has("/data/data/value", secret_path)?;
         }
         kv.get("production/llm-service/api_key").await?.is(404)?.lacks("/data")?;
         Ok(())
@@ -74,8 +74,8 @@ pub fn register(cases: &mut Cases) {
     let meaning = "listing the keys of one service does not return those of others";
     cases.add("kv2/places/config-service-list", Source::ConfigService, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        for place in ["production/asr-service/api_key", "production/llm-service/database_password"] {
-            kv.quiet_put(place, json!({ "value": "1" })).await?;
+        for secret_path in ["production/asr-service/api_key", "production/llm-service/database_password"] {
+            kv.quiet_put(secret_path, json!({ "value": "1" })).await?;
         }
         kv.list("production/asr-service/").await?.is(200)?.has("/data/keys", json!(["api_key"]))?;
         let services = json!(["asr-service/", "llm-service/"]);

@@ -80,7 +80,7 @@ pub fn register(cases: &mut Cases) {
         kv.quiet_colors("a", &["red"]).await?;
         let refused = kv.put("a", json!({ "color": "x".repeat(1_200_000) })).await?;
         refused.is_one_of(&[400, 413, 500])?.that("/errors", "names the size as the cause", |errors| {
-            ["too large", "exceeds"].iter().any(|words| errors.to_string().contains(words))
+            ["too large", "exceeds"].iter().any(|phrase| errors.to_string().contains(phrase))
         })?;
         kv.get("a").await?.is(200)?.has("/data/data/color", "red")?.has("/data/metadata/version", 1)?;
         Ok(())

@@ -14,8 +14,8 @@ fn expect_lifetime(ctx: &CaseContext, issued: &Response, hours: f64) -> Checked 
     let to = read["not_after_s"].as_f64();
     let life = to.zip(from).map(|(to, from)| to - from);
     let seen = ctx.seen("the certificate's lifetime", json!({ "life_s": life, "not_after_s": to }));
-    let words = format!("is {hours} hours");
-    seen.that("/life_s", &words, near(hours * HOUR_S, SLACK_S))?;
+    let expectation = format!("is {hours} hours");
+    seen.that("/life_s", &expectation, near(hours * HOUR_S, SLACK_S))?;
     issued.that("/data/expiration", "is the end of the certificate", |at| at.as_f64() == to)?;
     Ok(())
 }

@@ -29,8 +29,8 @@ async fn asks_only_for(ctx: &CaseContext, rules: &str, allowed: &[&str], refused
     let service = ctx.under(rules).await?;
     for role in allowed {
         // The engine has no roles, so a request that the policy allows gets this error.
-        let own = service.get(&format!("{path}/creds/{role}")).await?;
-        own.is_one_of(&[400, 404, 500])?.error_has("unknown role")?;
+        let allowed = service.get(&format!("{path}/creds/{role}")).await?;
+        allowed.is_one_of(&[400, 404, 500])?.error_has("unknown role")?;
     }
     for role in refused {
         service.get(&format!("{path}/creds/{role}")).await?.is(403)?.error_has("permission denied")?;
@@ -93,8 +93,8 @@ fn of_others(cases: &mut Cases) {
             kv.quiet_put(secret, json!({ "name": secret })).await?;
         }
         let engine = kv.by(&ctx.under(CONSCIOUSNESS_ENGINE).await?);
-        let own = engine.get("consciousness-engine/keys").await?;
-        own.is(200)?.has("/data/data/name", "consciousness-engine/keys")?;
+        let allowed = engine.get("consciousness-engine/keys").await?;
+        allowed.is(200)?.has("/data/data/name", "consciousness-engine/keys")?;
         for secret in refused {
             engine.get(secret).await?.is(403)?.error_has("permission denied")?.lacks("/data")?;
         }
@@ -126,8 +126,8 @@ fn of_others(cases: &mut Cases) {
         let path = ctx.mount("pki-internal", "pki", json!({})).await?;
         let engine = ctx.under(CONSCIOUSNESS_ENGINE).await?;
         let name = json!({ "common_name": "engine.example.com" });
-        let own = engine.post(&format!("{path}/issue/consciousness-services"), name.clone()).await?;
-        own.is(400)?.error_has("unknown role")?;
+        let allowed = engine.post(&format!("{path}/issue/consciousness-services"), name.clone()).await?;
+        allowed.is(400)?.error_has("unknown role")?;
         engine.post(&format!("{path}/issue/other"), name).await?.is(403)?.lacks("/data")?;
         Ok(())
     });

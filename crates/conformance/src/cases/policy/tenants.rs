@@ -47,7 +47,7 @@ const SECRET: &str = "exchanges/binance";
 /// A standby must have new data within this time.
 const REPLICATED_WITHIN: Duration = Duration::from_secs(5);
 
-fn place(tenant: &str, what: &str) -> String {
+fn secret_path(tenant: &str, what: &str) -> String {
     format!("tenants/{tenant}/{what}")
 }
 
@@ -70,20 +70,20 @@ async fn every_other_tenant_refused(ctx: CaseContext, what: &str, send: Request)
     let kv = ctx.kv2_at("secret").await?;
     let mut tokens = Vec::new();
     for id in TENANTS {
-        kv.quiet_put(&place(id, SECRET), json!({ "tenant": id })).await?;
+        kv.quiet_put(&secret_path(id, SECRET), json!({ "tenant": id })).await?;
         tokens.push(tenant(&ctx, TEMPLATE_FOR_VERSION_2, id).await?);
     }
     for node in [ctx.clone(), ctx.standby(0)?, ctx.standby(1)?] {
         for (id, token) in TENANTS.iter().zip(&tokens) {
             let theirs = kv.by(&node.as_token(token));
-            theirs.wait_for(&place(id, SECRET), "tenant", id, REPLICATED_WITHIN).await?;
+            theirs.wait_for(&secret_path(id, SECRET), "tenant", id, REPLICATED_WITHIN).await?;
             for other in TENANTS.iter().filter(|other| *other != id) {
-                send(&theirs, &place(other, what)).await?.is(403)?.lacks("/data")?;
+                send(&theirs, &secret_path(other, what)).await?.is(403)?.lacks("/data")?;
             }
         }
     }
     for id in TENANTS {
-        let untouched = kv.get(&place(id, SECRET)).await?;
+        let untouched = kv.get(&secret_path(id, SECRET)).await?;
         untouched.is(200)?.has("/data/data/tenant", id)?.has("/data/metadata/version", 1)?;
     }
     Ok(())
@@ -142,7 +142,7 @@ fn the_template(cases: &mut Cases) {
         "with the template `secret/tenants/{tenant_id}/*`, a tenant's application can read its own secret";
     cases.add("policy/tenants/template-as-documented", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let secret = place(TENANTS[0], SECRET);
+        let secret = secret_path(TENANTS[0], SECRET);
         kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
         let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
         theirs.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
@@ -152,20 +152,20 @@ fn the_template(cases: &mut Cases) {
         "with KV version 2, that template gives access to no data or metadata: they have paths of their own";
     cases.add("policy/tenants/template-opens-nothing", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let secret = place(TENANTS[0], SECRET);
+        let secret = secret_path(TENANTS[0], SECRET);
         kv.quiet_put(&secret, json!({ "tenant": TENANTS[0] })).await?;
         let documented = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE, TENANTS[0]).await?));
         documented.get(&secret).await?.is(403)?.lacks("/data")?;
         documented.put(&secret, json!({ "tenant": "other" })).await?.is(403)?;
         documented.read_metadata(&secret).await?.is(403)?.lacks("/data")?;
-        documented.list(&place(TENANTS[0], "")).await?.is(403)?.lacks("/data")?;
+        documented.list(&secret_path(TENANTS[0], "")).await?.is(403)?.lacks("/data")?;
         kv.get(&secret).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
         Ok(())
     });
     let meaning = "with the paths of KV version 2, a tenant can do everything with its own secrets";
     cases.add("policy/tenants/own-path-by-every-verb", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
-        let secret = place(TENANTS[0], SECRET);
+        let secret = secret_path(TENANTS[0], SECRET);
         let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
         theirs.put(&secret, json!({ "api_key": "1" })).await?.is(200)?.has("/data/version", 1)?;
         theirs.patch(&secret, json!({ "api_key": "2" })).await?.is(200)?.has("/data/version", 2)?;
@@ -176,7 +176,7 @@ fn the_template(cases: &mut Cases) {
         theirs.versions("destroy", &secret, &[1]).await?.succeeds()?;
         theirs.read_metadata(&secret).await?.is(200)?.has("/data/versions/1/destroyed", true)?;
         let names = json!(["binance"]);
-        theirs.list(&place(TENANTS[0], "exchanges/")).await?.is(200)?.has("/data/keys", names)?;
+        theirs.list(&secret_path(TENANTS[0], "exchanges/")).await?.is(200)?.has("/data/keys", names)?;
         theirs.delete_all(&secret).await?.succeeds()?;
         theirs.get(&secret).await?.is(404)?;
         Ok(())
@@ -185,13 +185,13 @@ fn the_template(cases: &mut Cases) {
     cases.add("policy/tenants/no-list-of-tenants", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
         for id in TENANTS {
-            kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
+            kv.quiet_put(&secret_path(id, "a"), json!({ "tenant": id })).await?;
         }
         let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
         for folder in ["", "tenants/"] {
             theirs.list(folder).await?.is(403)?.lacks("/data")?;
         }
-        theirs.list(&place(TENANTS[0], "")).await?.is(200)?.has("/data/keys", json!(["a"]))?;
+        theirs.list(&secret_path(TENANTS[0], "")).await?.is(200)?.has("/data/keys", json!(["a"]))?;
         kv.list("tenants/").await?.is(200)?.lists("/data/keys", &format!("{}/", TENANTS[1]))?;
         Ok(())
     });
@@ -199,12 +199,12 @@ fn the_template(cases: &mut Cases) {
     cases.add("policy/tenants/no-way-around-by-path", SOURCE, meaning, |ctx| async move {
         let kv = ctx.kv2_at("secret").await?;
         for id in TENANTS {
-            kv.quiet_put(&place(id, "a"), json!({ "tenant": id })).await?;
+            kv.quiet_put(&secret_path(id, "a"), json!({ "tenant": id })).await?;
         }
         let theirs = kv.by(&ctx.as_token(&tenant(&ctx, TEMPLATE_FOR_VERSION_2, TENANTS[0]).await?));
-        theirs.get(&place(TENANTS[0], "a")).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
+        theirs.get(&secret_path(TENANTS[0], "a")).await?.is(200)?.has("/data/data/tenant", TENANTS[0])?;
         for way in ["..", "%2e%2e", "%2E%2E%2F%2E%2E%2Ftenants"] {
-            let around = theirs.get(&place(TENANTS[0], &format!("{way}/{}/a", TENANTS[1]))).await?;
+            let around = theirs.get(&secret_path(TENANTS[0], &format!("{way}/{}/a", TENANTS[1]))).await?;
             around.is_one_of(&[400, 403, 404])?.lacks("/data/data")?;
         }
         Ok(())

@@ -154,8 +154,8 @@ fn engines(cases: &mut Cases) {
         let path = ctx.mount("database", "database", json!({})).await?;
         let service = ctx.under(WORKFLOW_SERVICE).await?;
         // The engine has no roles, so a request that the policy allows gets this error.
-        let own = service.get(&format!("{path}/creds/workflow-readwrite")).await?;
-        own.is_one_of(&[400, 404, 500])?.error_has("unknown role")?;
+        let allowed = service.get(&format!("{path}/creds/workflow-readwrite")).await?;
+        allowed.is_one_of(&[400, 404, 500])?.error_has("unknown role")?;
         for role in ["workflow-readonly", "llm-agent-readwrite"] {
             let other = service.get(&format!("{path}/creds/{role}")).await?;
             other.is(403)?.error_has("permission denied")?;

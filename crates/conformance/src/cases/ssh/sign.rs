@@ -84,13 +84,13 @@ pub fn register(cases: &mut Cases) {
             "not on allowed list",
         ),
     ];
-    for (id, meaning, more, words) in refused {
+    for (id, meaning, more, phrase) in refused {
         cases.add(id, source, meaning, move |ctx| {
             let more = more.clone();
             async move {
                 let (ssh, _) = ctx.ssh_with_role().await?;
                 let refused = ssh.sign(&new_public_key()?, more).await?;
-                refused.is(400)?.error_has(words)?.lacks("/data/signed_key")?;
+                refused.is(400)?.error_has(phrase)?.lacks("/data/signed_key")?;
                 Ok(())
             }
         });

@@ -57,5 +57,5 @@ fn all_bytes(folder: &Path) -> std::io::Result<Vec<u8>> {
 }
 
 fn contains(bytes: &[u8], word: &[u8]) -> bool {
-    aho_corasick::AhoCorasick::new([word]).is_ok_and(|words| words.is_match(bytes))
+    aho_corasick::AhoCorasick::new([word]).is_ok_and(|searcher| searcher.is_match(bytes))
 }

@@ -91,13 +91,13 @@ fn auth(cases: &mut Cases) {
     cases.add("sys/audit/policies-readable", source, meaning, |ctx| async move {
         let read = read(&ctx).await?;
         read.has("/auth/display_name", "token-workflow")?;
-        let own = |policies: &Value| {
+        let has_only_its_policies = |policies: &Value| {
             policies.as_array().is_some_and(|policies| {
                 policies.len() == 1 && policies[0].as_str().is_some_and(|name| name.ends_with("-read"))
             })
         };
-        read.that("/auth/policies", "is the token's policy", own)?;
-        read.that("/auth/token_policies", "is the token's policy", own)?;
+        read.that("/auth/policies", "is the token's policy", has_only_its_policies)?;
+        read.that("/auth/token_policies", "is the token's policy", has_only_its_policies)?;
         Ok(())
     });
     let meaning = "the client's metadata is readable: its role and service account";

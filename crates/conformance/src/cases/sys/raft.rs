@@ -37,10 +37,10 @@ pub fn register(cases: &mut Cases) {
         let committed = ctx.quietly().get("sys/leader").await?.number("/raft_committed_index")?;
         for number in [0, 1] {
             let standby = ctx.standby(number)?.anonymous();
-            let words = "has reached what the leader had committed";
+            let expectation = "has reached what the leader had committed";
             let follows = || async {
                 let leader = standby.get("sys/leader").await?;
-                leader.that("/raft_applied_index", words, number_in(committed..)).map(drop)
+                leader.that("/raft_applied_index", expectation, number_in(committed..)).map(drop)
             };
             standby.eventually(SOON, follows).await?;
         }

@@ -24,6 +24,6 @@ fn in_json(Handshake { certificate, ended }: Handshake) -> Value {
         HandshakeOutcome::Answered { version, served } => {
             json!({ "served": served, "version": version, "certificate": certificate })
         }
-        HandshakeOutcome::Refused { why, .. } => json!({ "served": false, "why": why }),
+        HandshakeOutcome::Refused { why: reason, .. } => json!({ "served": false, "why": reason }),
     }
 }

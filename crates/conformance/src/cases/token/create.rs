@@ -108,8 +108,8 @@ fn refused(cases: &mut Cases) {
             let refused = holder.ctx.create_token(json!({ "policies": [policy] })).await?;
             refused.is_one_of(&[400, 403])?.error_has("subset of parent")?.lacks("/auth")?;
         }
-        let own = holder.ctx.create_token(json!({ "policies": [maker], "ttl": "1h" })).await?;
-        own.is(200)?.has("/auth/policies", json!(["default", maker]))?;
+        let child = holder.ctx.create_token(json!({ "policies": [maker], "ttl": "1h" })).await?;
+        child.is(200)?.has("/auth/policies", json!(["default", maker]))?;
         Ok(())
     });
     let meaning = "creating an orphan or periodic token, or one with a chosen id, requires `sudo`";

@@ -16,8 +16,8 @@ pub fn register(cases: &mut Cases) {
         encrypted.is(200)?;
         let mut input = Vec::new();
         for number in 0..plaintexts.len() {
-            let place = format!("/data/batch_results/{number}/ciphertext");
-            input.push(json!({ "ciphertext": encrypted.text(&place)? }));
+            let pointer = format!("/data/batch_results/{number}/ciphertext");
+            input.push(json!({ "ciphertext": encrypted.text(&pointer)? }));
         }
         let decrypted = ctx.post(&transit.path_to("decrypt"), json!({ "batch_input": input })).await?;
         decrypted.is(200)?;
@@ -39,9 +39,9 @@ pub fn register(cases: &mut Cases) {
             error.as_str().is_some_and(|error| error.starts_with("illegal base64"))
         })?;
         for (number, plaintext) in [(0, "YQ=="), (2, "Yg==")] {
-            let place = format!("/data/batch_results/{number}/ciphertext");
-            encrypted.has_ciphertext(&place, 1)?;
-            let ciphertext = encrypted.text(&place)?;
+            let pointer = format!("/data/batch_results/{number}/ciphertext");
+            encrypted.has_ciphertext(&pointer, 1)?;
+            let ciphertext = encrypted.text(&pointer)?;
             transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
         }
         Ok(())
@@ -80,9 +80,9 @@ pub fn register(cases: &mut Cases) {
         let rewrapped = ctx.post(&transit.path_to("rewrap"), json!({ "batch_input": input })).await?;
         rewrapped.is(200)?;
         for (number, plaintext) in ["YQ==", "Yg=="].into_iter().enumerate() {
-            let place = format!("/data/batch_results/{number}/ciphertext");
-            rewrapped.has_ciphertext(&place, 2)?;
-            let ciphertext = rewrapped.text(&place)?;
+            let pointer = format!("/data/batch_results/{number}/ciphertext");
+            rewrapped.has_ciphertext(&pointer, 2)?;
+            let ciphertext = rewrapped.text(&pointer)?;
             transit.decrypt(&ciphertext).await?.is(200)?.has("/data/plaintext", plaintext)?;
         }
         Ok(())

@@ -74,8 +74,8 @@ fn wait_until_ready(folder: &UpFolder, owner: &mut Child, stop: &Stop) -> Result
             return Err(UpError::Interrupted);
         }
         if let Ok(Some(status)) = owner.try_wait() {
-            let why = format!("the owner process ended with {status}; see {}", log.display());
-            return Err(UpError::Failed(why));
+            let reason = format!("the owner process ended with {status}; see {}", log.display());
+            return Err(UpError::Failed(reason));
         }
         if began.elapsed() >= READY_WITHIN {
             let s = READY_WITHIN.as_secs();

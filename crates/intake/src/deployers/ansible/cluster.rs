@@ -12,7 +12,7 @@ use std::path::Path;
 /// A cluster has at least one server.
 pub struct Cluster<'v> {
     pub servers: Vec<AnsibleServer<'v>>,
-    doubt: Option<&'static str>,
+    uncertainty: Option<&'static str>,
 }
 
 pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) -> Vec<Cluster<'v>> {
@@ -34,7 +34,7 @@ pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) 
     for alike in connected(servers, |one, other| joins(one, other) || are_alike(one, other)) {
         let joined = connected(alike, joins);
         if joined.len() == 1 || joined.iter().all(|servers| servers.len() > 1) {
-            all.extend(joined.into_iter().map(|servers| Cluster { servers, doubt: None }));
+            all.extend(joined.into_iter().map(|servers| Cluster { servers, uncertainty: None }));
             continue;
         }
         let servers: Vec<_> = joined.into_iter().flatten().collect();
@@ -47,12 +47,12 @@ pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) 
         let is_one = is_shared && servers.iter().all(is_like_first);
         all.push(Cluster {
             servers,
-            doubt: if is_one { None } else { Some("no file shows that these hosts form one cluster") },
+            uncertainty: if is_one { None } else { Some("no file shows that these hosts form one cluster") },
         });
     }
     if !are_sure {
         for cluster in all.iter_mut() {
-            cluster.doubt = Some(if cluster.servers[0].role.is_some() {
+            cluster.uncertainty = Some(if cluster.servers[0].role.is_some() {
                 "the role is not among the files"
             } else {
                 UNDECIDED
@@ -79,19 +79,19 @@ impl Cluster<'_> {
         let Some(count) = u8::try_from(self.servers.len()).ok() else {
             return Fact::Unknown;
         };
-        let place = &inventory.hosts[first.host].place;
+        let location = &inventory.hosts[first.host].location;
         let joins_others = |server: &AnsibleServer| {
             server.peers.difference(&server.names).count()
                 > self.servers.len() - usize::from(!server.peers.is_disjoint(&server.names))
         };
-        let doubts = [
-            self.doubt,
+        let uncertainties = [
+            self.uncertainty,
             inventory.is_dynamic.then_some("the inventory has more hosts than its files list"),
-            is_example(&place.file).then_some("that inventory is an example"),
+            is_example(&location.file).then_some("that inventory is an example"),
             (!first.names.contains(&first.host.to_lowercase()))
                 .then_some("the play may be run on each of several machines"),
             self.servers.iter().any(joins_others).then_some("the servers join more nodes than these"),
         ];
-        doubts.into_iter().flatten().fold(Fact::Read(count, place.clone()), Fact::doubted)
+        uncertainties.into_iter().flatten().fold(Fact::Read(count, location.clone()), Fact::doubted)
     }
 }

@@ -7,7 +7,7 @@ use super::inventory::Inventory;
 use super::task::{Module, Task, UNDECIDED};
 use super::written::{Disk, Written};
 use crate::deployed::Deployed;
-use crate::operation_notes::{Destination, Doubt, fingerprint};
+use crate::operation_notes::{Destination, Uncertainty, fingerprint};
 use crate::server::shape;
 use crate::template::jinja::{Evaluated, Truth, is_yes};
 use crate::template::{GAP, UNKNOWN};
@@ -27,7 +27,7 @@ const MAY_NOT_APPLY: &str = "the files do not decide whether the play puts that 
 struct Text {
     source: Source,
     path: Option<String>,
-    doubt: Doubt,
+    uncertainty: Uncertainty,
 }
 
 #[derive(Default)]
@@ -39,12 +39,12 @@ pub struct Companions {
 
 impl Companions {
     /// Adds what the tasks of one playbook do on one host, which need not be a server.
-    /// `doubt` is whether that playbook is run. Returns whether any of its files is about the cluster.
+    /// `uncertainty` is whether that playbook is run. Returns whether any of its files is about the cluster.
     pub fn add(
         &mut self,
         host: &str,
         tasks: &[Task],
-        doubt: Doubt,
+        uncertainty: Uncertainty,
         cluster: &Cluster,
         inventory: &Inventory,
     ) -> bool {
@@ -74,7 +74,10 @@ impl Companions {
                 let is_ours = names_cluster(&source.text)
                     || is_server && !source.text.contains(UNKNOWN) && is_local(source);
                 if is_ours || source.text.contains(UNKNOWN) && loops_over(file, &groups) {
-                    self.add_balancer(file, doubt.or(is_changed.then_some("another task changes that file")));
+                    self.add_balancer(
+                        file,
+                        uncertainty.or(is_changed.then_some("another task changes that file")),
+                    );
                 }
             } else if is_aimed_at_cluster
                 || rules::is_rule_file(source)
@@ -83,24 +86,24 @@ impl Companions {
                 let is_open =
                     file.rendered.has_undecided(&SETTINGS) || file.rendered.has_undecided(&COMMANDS);
                 let is_sure = file.exists == Truth::Yes && !is_open && !is_changed;
-                let doubt =
-                    doubt
+                let uncertainty =
+                    uncertainty
                         .or((!is_sure).then_some(MAY_NOT_APPLY))
                         .or((!is_started(file, tasks)).then_some("no task is sure to enable the timer"))
                         .or(lacks_permission(file, &disk, tasks)
                             .then_some("no task makes the script executable"));
-                if doubt.is_some() && rules::is_rule_file(source) {
+                if uncertainty.is_some() && rules::is_rule_file(source) {
                     continue;
                 }
                 self.push(Text {
                     source: source.clone(),
                     path: Some(file.path.replace(GAP, UNKNOWN)),
-                    doubt,
+                    uncertainty,
                 });
             }
         }
         for task in tasks {
-            self.add_command(task, is_server, doubt);
+            self.add_command(task, is_server, uncertainty);
         }
         self.texts.len() > known
     }
@@ -113,28 +116,28 @@ impl Companions {
             text.source.text.lines().filter(is_decisive).map(str::to_owned).collect()
         };
         let is_same = |known: &&mut Text| {
-            known.source.place(1) == text.source.place(1)
+            known.source.location(1) == text.source.location(1)
                 && known.path == text.path
                 && decisive(known) == decisive(&text)
         };
         match self.texts.iter_mut().find(is_same) {
-            Some(own) => own.doubt = own.doubt.and(text.doubt),
+            Some(known) => known.uncertainty = known.uncertainty.and(text.uncertainty),
             None => self.texts.push(text),
         }
     }
 
-    fn add_balancer(&mut self, file: &Written, doubt: Doubt) {
+    fn add_balancer(&mut self, file: &Written, uncertainty: Uncertainty) {
         let source = with_hosts(&file.source);
         let is_open = file.rendered.has_undecided(&["check", "httpchk", "upstream"]);
-        if let Some(doubt) = doubt.or((file.exists != Truth::Yes || is_open).then_some(UNDECIDED))
+        if let Some(uncertainty) = uncertainty.or((file.exists != Truth::Yes || is_open).then_some(UNDECIDED))
             && let Some(Ok(found)) = balancer::recognise(&source)
         {
-            self.route = Fact::Read(Route::Program(found.program), found.place).doubted(doubt);
+            self.route = Fact::Read(Route::Program(found.program), found.location).doubted(uncertainty);
         }
-        self.push(Text { source, path: None, doubt: None });
+        self.push(Text { source, path: None, uncertainty: None });
     }
 
-    fn add_command(&mut self, task: &Task, is_server: bool, doubt: Doubt) {
+    fn add_command(&mut self, task: &Task, is_server: bool, uncertainty: Uncertainty) {
         if !is_server && task.module == Module::Service {
             return;
         }
@@ -142,22 +145,26 @@ impl Companions {
         let text = command.text().replace(GAP, UNKNOWN);
         let text = text.replace("\\\n", " ");
         let is_lasting = |line: &&str| {
-            LASTING.iter().any(|words| line.contains(words)) || is_server && line.contains("systemctl ")
+            LASTING.iter().any(|phrase| line.contains(phrase)) || is_server && line.contains("systemctl ")
         };
         let lasting: String = text.lines().filter(is_lasting).flat_map(|line| [line, "\n"]).collect();
         if !lasting.is_empty() {
             let is_sure = is_server && task.runs == Truth::Yes && !command.is_guess && !text.contains("if ");
-            let doubt = doubt.or((!is_sure).then_some(MAY_NOT_APPLY));
-            self.push(Text { source: Source::implied(task.place(), lasting), path: None, doubt });
+            let uncertainty = uncertainty.or((!is_sure).then_some(MAY_NOT_APPLY));
+            self.push(Text { source: Source::implied(task.location(), lasting), path: None, uncertainty });
         }
     }
 
     pub fn add_to(self, deployed: &mut Deployed) {
-        for Text { source, path, doubt } in self.texts {
+        for Text { source, path, uncertainty } in self.texts {
             // A doubt belongs to a path, so a command gets that of a script.
-            let path = path.or_else(|| doubt.map(|_| format!("/ansible/{}.sh", deployed.installed.len())));
-            let destination =
-                |path: String| Destination { fingerprint: fingerprint(&source), path: path.into(), doubt };
+            let path =
+                path.or_else(|| uncertainty.map(|_| format!("/ansible/{}.sh", deployed.installed.len())));
+            let destination = |path: String| Destination {
+                fingerprint: fingerprint(&source),
+                path: path.into(),
+                uncertainty,
+            };
             deployed.operations.notes.destinations.extend(path.map(destination));
             deployed.installed.push(source);
         }

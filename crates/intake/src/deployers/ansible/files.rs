@@ -5,7 +5,7 @@ use crate::template::GAP;
 use crate::template::jinja::{Layer, Scope, Variable, guess, unknown};
 use crate::tree::{file_name, folder_of, has_extension, normalised};
 use crate::yaml_tree::{self, Node};
-use crate::{Place, Source, Tree};
+use crate::{Source, SourceLocation, Tree};
 use minijinja::Value;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,15 +15,15 @@ use vaultquake_model::fits_glob;
 
 const ENDINGS: [&str; 4] = [".yml", ".yaml", ".json", ""];
 
-pub struct Files<'t> {
+pub struct AnsibleFiles<'t> {
     pub tree: &'t Tree,
     documents: RefCell<BTreeMap<PathBuf, Option<Rc<Node>>>>,
     variables: RefCell<BTreeMap<PathBuf, Scope>>,
     /// The lines with a tag such as `!unsafe`, which the parser drops.
-    tagged: RefCell<BTreeSet<Place>>,
+    tagged: RefCell<BTreeSet<SourceLocation>>,
 }
 
-impl<'t> Files<'t> {
+impl<'t> AnsibleFiles<'t> {
     pub fn new(tree: &'t Tree) -> Self {
         Self {
             tree,
@@ -39,9 +39,9 @@ impl<'t> Files<'t> {
             let tagged = (1..)
                 .zip(source.text.lines())
                 .filter(|(_, line)| line.contains(" !unsafe") || line.contains(": !!"));
-            self.tagged.borrow_mut().extend(tagged.map(|(number, _)| source.place(number)));
+            self.tagged.borrow_mut().extend(tagged.map(|(number, _)| source.location(number)));
             let first = yaml_tree::documents(source).ok()?.into_iter().next();
-            let node = first.unwrap_or_else(|| Node::empty_map(&source.place(1)));
+            let node = first.unwrap_or_else(|| Node::empty_map(&source.location(1)));
             if node.as_text().is_none() { Some(Rc::new(node)) } else { None }
         };
         self.documents.borrow_mut().entry(source.file.clone()).or_insert_with(parse).clone()
@@ -111,13 +111,14 @@ impl<'t> Files<'t> {
     pub fn layer(&self, node: Option<&Node>) -> Layer {
         let entries =
             node.into_iter().flat_map(|node| node.items().iter().chain([node])).flat_map(Node::entries);
-        let variable = |node: &Node| Variable { value: self.value(node), place: Some(node.place.clone()) };
+        let variable =
+            |node: &Node| Variable { value: self.value(node), location: Some(node.location.clone()) };
         Layer::new(entries.map(|(name, node)| (name.clone(), variable(node))))
     }
 
     /// The value of a node with its templates rendered.
     pub fn expanded(&self, node: &Node, scope: &Scope) -> Value {
-        Budget::for_file(&node.place.file, || scope.expand(&self.value(node)))
+        Budget::for_file(&node.location.file, || scope.expand(&self.value(node)))
     }
 
     pub fn value(&self, node: &Node) -> Value {
@@ -145,7 +146,7 @@ impl<'t> Files<'t> {
                 }
             }
         };
-        if self.tagged.borrow().contains(&node.place) { guess(value) } else { value }
+        if self.tagged.borrow().contains(&node.location) { guess(value) } else { value }
     }
 
     /// The nearest ansible.cfg.

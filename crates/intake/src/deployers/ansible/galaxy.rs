@@ -76,14 +76,14 @@ impl<'v> MissingRole<'v> {
         let mut seal = seals.into_iter().fold(Fact::Unknown, Fact::or);
         if ["vault_main_configuration_template", "vault_custom_configuration"]
             .iter()
-            .any(|name| self.task.scope.place(name).is_some())
+            .any(|name| self.task.scope.location(name).is_some())
         {
             let reason = "the role also gets a configuration of yours";
             storage = storage.doubted(reason);
             seal = seal.doubted(reason);
         }
         Facts {
-            product: self.weighed(Fact::Read(self.product, self.task.place().clone()), true),
+            product: self.weighed(Fact::Read(self.product, self.task.location().clone()), true),
             version: version.or(by_variables(self.task).version),
             storage: storage.or(Fact::guessed("raft".to_owned(), usual)),
             seal: seal.or(Fact::guessed("shamir".to_owned(), usual)),
@@ -103,27 +103,30 @@ impl<'v> MissingRole<'v> {
 
     pub fn unread(&self) -> UnreadFile {
         let name = self.task.text(&["name"]);
-        let place = self.task.place();
+        let location = self.task.location();
         let wanted = self
             .requirement
             .as_ref()
-            .map_or(name.clone(), |entry| format!("-r {}", entry.place.file.display()));
+            .map_or(name.clone(), |entry| format!("-r {}", entry.location.file.display()));
         let (kind, folder) =
             if name.matches('.').count() == 2 { ("collection", "collections") } else { ("role", "roles") };
         let wanted = if kind == "role" { &wanted } else { name.rsplit_once('.').unwrap_or_default().0 };
-        let why = format!(
+        let reason = format!(
             "the role `{name}` in line {} is not among the files, so the configuration that it writes is not \
              known; fetch it with `ansible-galaxy {kind} install {wanted} -p {}`",
-            place.line,
+            location.line,
             self.task.play.file.with_file_name(folder).display()
         );
-        UnreadFile { path: place.file.clone(), why }
+        UnreadFile { path: location.file.clone(), reason }
     }
 
     fn variable<T>(&self, name: &str, read: impl Fn(&Evaluated) -> Option<T>) -> Fact<T> {
         let found = Evaluated::of(&self.task.scope.get(name));
-        let read = read(&found).zip(self.task.scope.place(name));
-        self.weighed(read.map_or(Fact::Unknown, |(value, place)| Fact::Read(value, place)), found.is_sure())
+        let read = read(&found).zip(self.task.scope.location(name));
+        self.weighed(
+            read.map_or(Fact::Unknown, |(value, location)| Fact::Read(value, location)),
+            found.is_sure(),
+        )
     }
 
     fn weighed<T>(&self, fact: Fact<T>, is_sure: bool) -> Fact<T> {

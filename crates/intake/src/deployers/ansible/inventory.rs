@@ -1,12 +1,12 @@
 //! The hosts and groups of an inventory in INI or YAML, and the variables that it gives each host.
 
-use super::files::{Files, is_yaml, number, unquoted, words};
+use super::files::{AnsibleFiles, is_yaml, number, unquoted, words};
 use crate::budget::{Budget, ITEM_STEPS, STEPS_MAX};
 use crate::template::GAP;
 use crate::template::jinja::{Layer, Scope, Variable, guess, unknown};
 use crate::tree::folder_of;
 use crate::yaml_tree::Node;
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use minijinja::Value;
 use minijinja::value::Serde;
 use regex_lite::Regex;
@@ -20,7 +20,7 @@ const RANGE_MAX: usize = STEPS_MAX / ITEM_STEPS + 1;
 pub const SOME_HOST: &str = "\u{1}";
 
 #[derive(Clone, Default)]
-struct Group {
+struct HostGroup {
     hosts: Vec<String>,
     children: Vec<String>,
     parents: Vec<String>,
@@ -29,7 +29,7 @@ struct Group {
 
 #[derive(Clone)]
 pub struct Host {
-    pub place: Place,
+    pub location: SourceLocation,
     /// The groups that list it themselves.
     groups: Vec<String>,
     variables: Scope,
@@ -41,11 +41,11 @@ pub struct Inventory {
     pub hosts: BTreeMap<String, Host>,
     /// Whether it has hosts that no file lists.
     pub is_dynamic: bool,
-    groups: BTreeMap<String, Group>,
+    groups: BTreeMap<String, HostGroup>,
 }
 
 impl Inventory {
-    pub fn add_file(&mut self, source: &Source, files: &Files) {
+    pub fn add_file(&mut self, source: &Source, files: &AnsibleFiles) {
         self.files.push(source.file.clone());
         Budget::for_file(&source.file, || {
             match files.document(source).filter(|node| !node.entries().is_empty()) {
@@ -63,24 +63,24 @@ impl Inventory {
     }
 
     /// Replaces the hosts by one that stands for all those of a pattern.
-    pub fn keep_only_some_host(&mut self, pattern: &str, place: &Place) {
+    pub fn keep_only_some_host(&mut self, pattern: &str, location: &SourceLocation) {
         self.hosts.clear();
         self.groups.values_mut().for_each(|group| group.hosts.clear());
         self.is_dynamic = true;
         for group in terms(pattern).filter(|term| !term.starts_with('!')) {
             let group = group.trim_start_matches('&').split('[').next().unwrap_or(group);
-            self.add_hosts(group, SOME_HOST, &Layer::default(), place);
+            self.add_hosts(group, SOME_HOST, &Layer::default(), location);
         }
     }
 
-    fn add_hosts(&mut self, group: &str, pattern: &str, variables: &Layer, place: &Place) {
+    fn add_hosts(&mut self, group: &str, pattern: &str, variables: &Layer, location: &SourceLocation) {
         let names = if Budget::is_spent() { Vec::new() } else { expanded(pattern) };
         if !Budget::spend(names.len() * ITEM_STEPS) {
             self.is_dynamic = true;
             return;
         }
         for name in names {
-            let new = || Host { place: place.clone(), groups: Vec::new(), variables: Scope::default() };
+            let new = || Host { location: location.clone(), groups: Vec::new(), variables: Scope::default() };
             let host = self.hosts.entry(name.clone()).or_insert_with(new);
             host.variables.push(variables.clone());
             host.groups.push(group.to_owned());
@@ -89,7 +89,7 @@ impl Inventory {
         }
     }
 
-    fn group(&mut self, name: &str) -> &mut Group {
+    fn group(&mut self, name: &str) -> &mut HostGroup {
         self.groups.entry(name.to_owned()).or_default()
     }
 
@@ -98,10 +98,10 @@ impl Inventory {
         self.group(child).parents.push(parent.to_owned());
     }
 
-    fn add_group(&mut self, name: &str, node: &Node, files: &Files) {
+    fn add_group(&mut self, name: &str, node: &Node, files: &AnsibleFiles) {
         self.group(name).variables.push(files.layer(node.get("vars")));
         for (pattern, host) in node.entries_at("hosts") {
-            self.add_hosts(name, pattern, &files.layer(Some(host)), &host.place);
+            self.add_hosts(name, pattern, &files.layer(Some(host)), &host.location);
         }
         for (child, node) in node.entries_at("children") {
             self.add_child(name, child);
@@ -112,7 +112,7 @@ impl Inventory {
     fn add_ini(&mut self, source: &Source) {
         let mut section = "ungrouped";
         for (number, line) in (1..).zip(source.text.trim_start_matches('\u{feff}').lines()) {
-            let place = source.place(number);
+            let location = source.location(number);
             let words: Vec<_> = words(line).take_while(|word| !word.starts_with(['#', ';'])).collect();
             let Some((first, rest)) = words.split_first() else { continue };
             if let Some(name) = first.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
@@ -123,20 +123,22 @@ impl Inventory {
                 let bare = words.join(" ");
                 let is_cut = !line.contains(" ;")
                     && bare.split_once('=').is_some_and(|(_, value)| is_literal(value.trim()));
-                self.group(group).variables.push(assignments(&[if is_cut { &bare } else { line }], &place));
+                self.group(group)
+                    .variables
+                    .push(assignments(&[if is_cut { &bare } else { line }], &location));
             } else if let Some(group) = section.strip_suffix(":children") {
                 self.add_child(group, first);
             } else if first.contains(['{', '$', '<', '%']) {
                 self.is_dynamic = true;
             } else if !first.contains('=') && rest.iter().all(|word| word.find('=').is_some_and(|at| at > 0))
             {
-                self.add_hosts(section, first, &assignments(rest, &place), &place);
+                self.add_hosts(section, first, &assignments(rest, &location), &location);
             }
         }
     }
 
     /// These groups, and all that are reached from them through children or through parents.
-    fn reached<'i>(&'i self, mut found: Vec<&'i str>, links: fn(&Group) -> &Vec<String>) -> Vec<&'i str> {
+    fn reached<'i>(&'i self, mut found: Vec<&'i str>, links: fn(&HostGroup) -> &Vec<String>) -> Vec<&'i str> {
         let mut seen: BTreeSet<_> = found.clone().into_iter().collect();
         let mut next = 0;
         while let Some(name) = found.get(next) {
@@ -211,7 +213,7 @@ impl Inventory {
     }
 
     /// What the inventory, `group_vars` and `host_vars` give a host.
-    pub fn variables(&self, host: &str, playbook_folder: &Path, files: &Files) -> Scope {
+    pub fn variables(&self, host: &str, playbook_folder: &Path, files: &AnsibleFiles) -> Scope {
         let beside = self.files.first().map(|file| folder_of(file));
         let folders: Vec<_> = beside.into_iter().chain([playbook_folder.into()]).collect();
         let of_files = |kind: &str, names: &[&str]| {
@@ -276,7 +278,7 @@ fn is_literal(text: &str) -> bool {
 }
 
 /// Values are literals of Python, so `false` is a text.
-fn assignments(words: &[&str], place: &Place) -> Layer {
+fn assignments(words: &[&str], location: &SourceLocation) -> Layer {
     let variable = |(name, text): (&str, &str)| {
         let value = match unquoted(text.trim()) {
             // Whether quotes make a text of these depends on the section.
@@ -289,7 +291,7 @@ fn assignments(words: &[&str], place: &Place) -> Layer {
             }
             other => number(text.trim()).unwrap_or_else(|| other.into()),
         };
-        (name.trim().to_owned(), Variable { value, place: Some(place.clone()) })
+        (name.trim().to_owned(), Variable { value, location: Some(location.clone()) })
     };
     Layer::new(words.iter().filter_map(|word| word.split_once('=')).map(variable))
 }

@@ -23,7 +23,7 @@ use crate::deployed::Deployed;
 use crate::template::jinja::{Evaluated, Truth};
 use crate::tree::{Tree, file_name, folder_of};
 use crate::yaml_tree::Node;
-use files::{Files, is_example};
+use files::{AnsibleFiles, is_example};
 use inventory::Inventory;
 use overrides::Overrides;
 use project::{Play, Playbook};
@@ -33,7 +33,7 @@ use task::{Module, Task};
 use walk::Visit;
 
 pub fn find(tree: &Tree) -> Vec<Deployed> {
-    let files = &Files::new(tree);
+    let files = &AnsibleFiles::new(tree);
     let playbooks = project::playbooks(files);
     let inventories = if playbooks.is_empty() { Vec::new() } else { project::inventories(files) };
     let fits = |playbook: &Playbook, inventory: &Inventory| {
@@ -68,17 +68,17 @@ pub fn find(tree: &Tree) -> Vec<Deployed> {
         }
     }
     // A role's own defaults say more than its tests do.
-    if found.iter().all(|deployed| is_example(&deployed.place.file)) {
+    if found.iter().all(|deployed| is_example(&deployed.location.file)) {
         let mains = tree.sources().filter(|source| source.file.with_extension("").ends_with("tasks/main"));
-        found.extend(mains.flat_map(|main| of_role_alone(&main.place(1), overrides, files)));
+        found.extend(mains.flat_map(|main| of_role_alone(&main.location(1), overrides, files)));
     }
     if found.iter().any(|deployed| !deployed.is_example) {
         let examples: Vec<_> = found.extract_if(.., |deployed| deployed.is_example).collect();
         found[0].understood.extend(examples.iter().flat_map(Deployed::paths).cloned());
     }
     let named = found.iter().filter(|deployed| deployed.environment.is_some());
-    let shared_plays: Vec<_> = named.map(|deployed| deployed.place.clone()).collect();
-    for deployed in found.iter_mut().filter(|deployed| shared_plays.contains(&deployed.place)) {
+    let shared_plays: Vec<_> = named.map(|deployed| deployed.location.clone()).collect();
+    for deployed in found.iter_mut().filter(|deployed| shared_plays.contains(&deployed.location)) {
         deployed.environment.get_or_insert_with(|| "default".to_owned());
     }
     found
@@ -88,7 +88,7 @@ fn follow(
     playbooks: &[Vec<&Play>],
     inventory: &Inventory,
     overrides: &Overrides,
-    files: &Files,
+    files: &AnsibleFiles,
 ) -> Vec<Deployed> {
     let mut runs: Vec<_> =
         playbooks.iter().map(|plays| walk::visits(plays, inventory, overrides, files)).collect();
@@ -105,7 +105,7 @@ fn with_unlisted_hosts(
     playbook: &Playbook,
     inventories: &[&Inventory],
     overrides: &Overrides,
-    files: &Files,
+    files: &AnsibleFiles,
 ) -> Vec<Deployed> {
     let mut found = Vec::new();
     let mut patterns = Vec::new();
@@ -125,7 +125,7 @@ fn with_unlisted_hosts(
             open.push(Inventory::default());
         }
         for mut inventory in open {
-            inventory.keep_only_some_host(&pattern, &play.node.place);
+            inventory.keep_only_some_host(&pattern, &play.node.location);
             found.extend(follow(&[playbook.plays.iter().collect::<Vec<_>>()], &inventory, overrides, files));
         }
         patterns.push(pattern);
@@ -133,7 +133,7 @@ fn with_unlisted_hosts(
     found
 }
 
-fn of_role_alone(main: &crate::Place, overrides: &Overrides, files: &Files) -> Vec<Deployed> {
+fn of_role_alone(main: &crate::SourceLocation, overrides: &Overrides, files: &AnsibleFiles) -> Vec<Deployed> {
     let role = folder_of(&folder_of(&main.file));
     let node = Node::from_json(&json!({ "roles": [role.to_string_lossy()] }), main);
     let plays = vec![Play { node, imports: Vec::new(), hosts: Evaluated::of(&"all".into()) }];
@@ -164,7 +164,7 @@ fn assume_templates(visit: &mut Visit) -> usize {
                 let path = templates.join(name);
                 let destination = name.trim_end_matches(".j2");
                 let arguments = json!({ "src": path.to_string_lossy(), "dest": destination });
-                let arguments = Node::from_json(&arguments, role.place());
+                let arguments = Node::from_json(&arguments, role.location());
                 visit.tasks.push(Task {
                     module: Module::Template,
                     arguments,

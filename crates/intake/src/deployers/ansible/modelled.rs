@@ -1,9 +1,9 @@
 //! The keywords, arguments and options of Ansible that are modelled, or known to change no fact. Any other
 //! makes a guess of what it may affect.
 
-use super::files::{Files, options};
+use super::files::{AnsibleFiles, options};
 use super::task::{Module, Task};
-use crate::Place;
+use crate::SourceLocation;
 use crate::template::jinja::is_yes;
 use crate::tree::folder_of;
 use crate::yaml_tree::Node;
@@ -91,11 +91,11 @@ pub fn changed_paths(command: &str) -> impl Iterator<Item = &str> {
 }
 
 /// The first option or plugin of the playbook's project that is not modelled.
-pub fn other_setting(playbook: &Path, files: &Files) -> Option<Place> {
+pub fn other_setting(playbook: &Path, files: &AnsibleFiles) -> Option<SourceLocation> {
     let folder = folder_of(playbook);
     let plugins = [vec![folder.join("vars_plugins")], files.configured(&folder, "vars_plugins")].concat();
     if let Some(plugin) = plugins.iter().find_map(|folder| files.tree.below(folder).next()) {
-        return Some(plugin.place(1));
+        return Some(plugin.location(1));
     }
     let config = files.config(&folder)?;
     let other = options(config).find(|option| {
@@ -105,5 +105,5 @@ pub fn other_setting(playbook: &Path, files: &Files) -> Option<Place> {
             || option.name == "inventory" && !option.value.contains(',');
         !is_modelled
     });
-    other.map(|option| config.place(option.line))
+    other.map(|option| config.location(option.line))
 }

@@ -1,6 +1,6 @@
 //! Finds what may set variables where the walk through one host's tasks cannot see it.
 
-use super::files::{Files, is_example, is_yaml};
+use super::files::{AnsibleFiles, is_example, is_yaml};
 use super::task::Module;
 use crate::template::jinja::Layer;
 use crate::tree::file_name;
@@ -18,7 +18,7 @@ pub struct Overrides {
 }
 
 impl Overrides {
-    pub fn of(files: &Files) -> Self {
+    pub fn of(files: &AnsibleFiles) -> Self {
         let mut found = Self::default();
         for source in files.tree.sources().filter(|source| !is_example(&source.file)) {
             if source.text.contains("ansible-playbook") {
@@ -41,7 +41,7 @@ impl Overrides {
         found
     }
 
-    fn add_command(&mut self, line: &str, files: &Files) {
+    fn add_command(&mut self, line: &str, files: &AnsibleFiles) {
         let options = line.split('#').take(1).flat_map(|command| command.split(" -").skip(1));
         for given in
             options.filter_map(|option| option.strip_prefix("-extra-vars").or(option.strip_prefix('e')))

@@ -43,7 +43,7 @@ pub fn installed(tasks: &[&Task]) -> Facts {
 pub fn by_variables(task: &Task) -> Facts {
     let of_variable = |(name, product)| {
         let reason =
-            format!("{} sets `{name}`, which was not followed to a download", task.scope.place(name)?);
+            format!("{} sets `{name}`, which was not followed to a download", task.scope.location(name)?);
         let release = of_text(product, &Evaluated::of(&task.scope.get(name)).text());
         let version = release.and_then(|release| release.full_version());
         let version = version.map_or(Fact::Unknown, |number| Fact::guessed(number, &reason));

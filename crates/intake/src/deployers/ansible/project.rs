@@ -1,6 +1,6 @@
 //! Finds the playbooks, and the inventories with which each can be run.
 
-use super::files::{Files, is_example, is_yaml};
+use super::files::{AnsibleFiles, is_example, is_yaml};
 use super::inventory::Inventory;
 use crate::Source;
 use crate::budget::{Budget, Limit};
@@ -26,7 +26,7 @@ pub struct Playbook {
 }
 
 /// Playbooks that no other playbook imports.
-pub fn playbooks(files: &Files) -> Vec<Playbook> {
+pub fn playbooks(files: &AnsibleFiles) -> Vec<Playbook> {
     let may_be = |source: &&Source| {
         is_yaml(source)
             && (source.text.contains("hosts:") || source.text.contains("import_playbook"))
@@ -43,15 +43,15 @@ pub fn playbooks(files: &Files) -> Vec<Playbook> {
     all
 }
 
-fn plays(source: &Source, imports: &[Node], files: &Files, reached: &mut Vec<PathBuf>) -> Vec<Play> {
+fn plays(source: &Source, imports: &[Node], files: &AnsibleFiles, reached: &mut Vec<PathBuf>) -> Vec<Play> {
     let mut all = Vec::new();
     for node in files.document(source).iter().flat_map(|document| document.items()) {
-        let is_new = |other: &&Source| imports.iter().all(|import| import.place.file != other.file);
+        let is_new = |other: &&Source| imports.iter().all(|import| import.location.file != other.file);
         if let Some(hosts) = node.get("hosts") {
             let layers = [node].into_iter().chain(imports).map(|node| files.layer(node.get("vars")));
             let scope = layers.fold(Scope::default(), Scope::with);
             let hosts =
-                Evaluated::of(&Budget::for_file(&source.file, || scope.expand(&hosts.words().into())));
+                Evaluated::of(&Budget::for_file(&source.file, || scope.expand(&hosts.plain_text().into())));
             all.push(Play { node: node.clone(), imports: imports.to_vec(), hosts });
         } else if let Some(name) = IMPORTS.iter().find_map(|key| node.get(key)?.as_text())
             && let Some(other) = files.tree.get(&folder_of(&source.file).join(name)).filter(is_new)
@@ -68,7 +68,7 @@ fn plays(source: &Source, imports: &[Node], files: &Files, reached: &mut Vec<Pat
 }
 
 /// Each file is an inventory, unless ansible.cfg names its folder.
-pub fn inventories(files: &Files) -> Vec<Inventory> {
+pub fn inventories(files: &AnsibleFiles) -> Vec<Inventory> {
     let configs = files.tree.sources().filter(|source| source.file.ends_with("ansible.cfg"));
     let configured: Vec<_> =
         configs.flat_map(|config| files.configured(&folder_of(&config.file), "inventory")).collect();
@@ -86,7 +86,7 @@ pub fn inventories(files: &Files) -> Vec<Inventory> {
     found.into_values().filter(|inventory| inventory.is_dynamic || !inventory.hosts.is_empty()).collect()
 }
 
-fn may_be_inventory(source: &Source, files: &Files) -> bool {
+fn may_be_inventory(source: &Source, files: &AnsibleFiles) -> bool {
     let parts = || source.file.iter().rev().take(3).filter_map(|part| part.to_str());
     let name = file_name(&source.file);
     let is_other =
@@ -113,7 +113,12 @@ fn may_be_inventory(source: &Source, files: &Files) -> bool {
 }
 
 /// Whether the playbook can be meant for the inventory: no other ansible.cfg or playbook is nearer to that.
-pub fn belong_together(playbook: &Playbook, inventory: &Inventory, all: &[Playbook], files: &Files) -> bool {
+pub fn belong_together(
+    playbook: &Playbook,
+    inventory: &Inventory,
+    all: &[Playbook],
+    files: &AnsibleFiles,
+) -> bool {
     let Some(path) = inventory.files.first().map(|file| normalised(file)) else { return false };
     let playbook_folder = folder_of(&playbook.file);
     let is_project = |folder: &&Path| {
@@ -125,7 +130,7 @@ pub fn belong_together(playbook: &Playbook, inventory: &Inventory, all: &[Playbo
 }
 
 /// The folder of a role, as seen from that of a playbook or of another role.
-pub fn role_folder(name: &str, from: &Path, files: &Files) -> Option<PathBuf> {
+pub fn role_folder(name: &str, from: &Path, files: &AnsibleFiles) -> Option<PathBuf> {
     let has = |folder: &Path, part: &str| files.tree.below(&folder.join(part)).next().is_some();
     let is_role = |folder: &PathBuf| {
         ["tasks", "meta", "templates", "defaults", "vars"].iter().any(|part| has(folder, part))

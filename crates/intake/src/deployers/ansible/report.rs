@@ -2,7 +2,7 @@
 
 use super::cluster::{Cluster, clusters};
 use super::companions::Companions;
-use super::files::{Files, is_encrypted, is_example, names_server};
+use super::files::{AnsibleFiles, is_encrypted, is_example, names_server};
 use super::inventory::{Inventory, SOME_HOST};
 use super::modelled;
 use super::product::{self, agreed};
@@ -12,7 +12,7 @@ use super::walk::Visit;
 use super::written::{Disk, may_configure_server};
 use crate::budget::{Budget, Limit};
 use crate::deployed::Deployed;
-use crate::deployers::terraform::doubts::doubt_all;
+use crate::deployers::terraform::uncertainties::mark_all_uncertain;
 use crate::lists::retain_distinct;
 use crate::server::shape;
 use crate::tree::{file_name, folder_of};
@@ -32,7 +32,11 @@ const MATERIAL: [&str; 4] = ["templates", "files", "molecule", "tests"];
 pub type Run<'f> = BTreeMap<String, Visit<'f>>;
 
 /// Returns `None` if there are too many servers.
-pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files) -> Option<Vec<Deployed>> {
+pub fn deployments<'v>(
+    runs: &'v [Run<'v>],
+    inventory: &Inventory,
+    files: &AnsibleFiles,
+) -> Option<Vec<Deployed>> {
     let mut all = Vec::new();
     for run in runs {
         let servers: Vec<_> = run
@@ -71,7 +75,7 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         for run in runs {
             let configures =
                 |cluster: &Cluster| run.values().any(|visit| visit.files.contains(cluster.playbook()));
-            let doubt = if rivals.iter().chain([&cluster]).any(configures) {
+            let uncertainty = if rivals.iter().chain([&cluster]).any(configures) {
                 None
             } else {
                 Some("that is in a playbook of its own, which may not have been run")
@@ -79,7 +83,7 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
             for (host, visit) in
                 run.iter().filter(|(host, _)| cluster.has(host) || !server_hosts.contains(host.as_str()))
             {
-                if companions.add(host, &visit.tasks, doubt, &cluster, inventory) {
+                if companions.add(host, &visit.tasks, uncertainty, &cluster, inventory) {
                     deployed.understood.extend(followed(visit, &LOGIC, files));
                 }
             }
@@ -89,15 +93,15 @@ pub fn deployments<'v>(runs: &'v [Run<'v>], inventory: &Inventory, files: &Files
         let unmodelled = visits()
             .filter(|visit| visit.files.contains(playbook))
             .find_map(|visit| visit.unmodelled.clone());
-        if let Some(place) = unmodelled.or_else(|| modelled::other_setting(playbook, files)) {
-            doubt_all(&mut deployed, &format!("the effect of {place} is not modelled"));
+        if let Some(location) = unmodelled.or_else(|| modelled::other_setting(playbook, files)) {
+            mark_all_uncertain(&mut deployed, &format!("the effect of {location} is not modelled"));
         }
         visits().for_each(|visit| account_for(visit, &mut deployed, files));
         account_for_inventory(&cluster, inventory, &mut deployed, files);
         deployed.environment = environment(&cluster, inventory, found.is_empty() && all.is_empty());
         let is_open = !deployed.facts.seal.is_known() || !deployed.facts.storage.is_known();
         deployed.configurations.iter_mut().flatten().for_each(|text| text.is_uncertain |= is_open);
-        retain_distinct(&mut deployed.unread, |file| (file.path.clone(), file.why.clone()));
+        retain_distinct(&mut deployed.unread, |file| (file.path.clone(), file.reason.clone()));
         found.push(deployed);
     }
     Some(found)
@@ -137,7 +141,7 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
     deployed.understood.extend(all().flat_map(|server| &server.texts).map(|text| text.source.file.clone()));
     deployed
         .understood
-        .extend(first.role.iter().filter_map(|role| Some(role.requirement.as_ref()?.place.file.clone())));
+        .extend(first.role.iter().filter_map(|role| Some(role.requirement.as_ref()?.location.file.clone())));
     deployed
 }
 
@@ -148,7 +152,7 @@ fn writes_seal(visit: &Visit) -> bool {
 }
 
 /// The files that a visit has gone through, and those in these folders of its roles.
-fn followed(visit: &Visit, parts: &[&str], files: &Files) -> Vec<PathBuf> {
+fn followed(visit: &Visit, parts: &[&str], files: &AnsibleFiles) -> Vec<PathBuf> {
     let roles: BTreeSet<_> = visit.roles.iter().flat_map(|role| &role.roles).collect();
     let folders = roles.into_iter().flat_map(|role| parts.iter().map(|part| role.join(part)));
     let of_roles = folders.flat_map(|folder| files.tree.below(&folder)).map(|source| &source.file);
@@ -156,27 +160,33 @@ fn followed(visit: &Visit, parts: &[&str], files: &Files) -> Vec<PathBuf> {
 }
 
 /// The files of a role that no task of this host uses say nothing about it.
-fn account_for(visit: &Visit, deployed: &mut Deployed, files: &Files) {
+fn account_for(visit: &Visit, deployed: &mut Deployed, files: &AnsibleFiles) {
     deployed.understood.extend(followed(visit, &[&LOGIC[..], &MATERIAL].concat(), files));
     deployed.understood.sort();
     deployed.understood.dedup();
     let matters = |task: &&Task| {
-        names_server(&task.arguments.words()) || task.roles.iter().any(|role| names_server(file_name(role)))
+        names_server(&task.arguments.plain_text())
+            || task.roles.iter().any(|role| names_server(file_name(role)))
     };
-    for place in visit.lost.iter().filter(matters).map(Task::place) {
+    for location in visit.lost.iter().filter(matters).map(Task::location) {
         let reason = format!(
             "the tasks that line {} includes could not be read; name the folder that has them, or see what \
              is wrong with `ansible-playbook --syntax-check`",
-            place.line
+            location.line
         );
-        deployed.leave(&place.file, reason);
+        deployed.leave(&location.file, reason);
     }
 }
 
-fn account_for_inventory(cluster: &Cluster, inventory: &Inventory, deployed: &mut Deployed, files: &Files) {
+fn account_for_inventory(
+    cluster: &Cluster,
+    inventory: &Inventory,
+    deployed: &mut Deployed,
+    files: &AnsibleFiles,
+) {
     inventory.files.iter().for_each(|file| deployed.take(file, FileRole::AnsibleInventory));
     let folders: BTreeSet<_> =
-        inventory.files.iter().chain([&deployed.place.file]).map(|file| folder_of(file)).collect();
+        inventory.files.iter().chain([&deployed.location.file]).map(|file| folder_of(file)).collect();
     let paths = folders
         .iter()
         .flat_map(|folder| ["group_vars", "host_vars", "ansible.cfg"].map(|name| folder.join(name)));
@@ -194,7 +204,7 @@ fn account_for_inventory(cluster: &Cluster, inventory: &Inventory, deployed: &mu
         deployed.assumptions.push(format!(
             "No file lists the hosts for {}. To have them read, save the output of `ansible-inventory --list \
              --yaml --export` as inventory.yml beside the playbook.",
-            deployed.place
+            deployed.location
         ));
     } else {
         account_for_misplaced(&folders, deployed, files);
@@ -202,8 +212,8 @@ fn account_for_inventory(cluster: &Cluster, inventory: &Inventory, deployed: &mu
 }
 
 /// Ansible reads `group_vars` only in these folders, and not in the one above them.
-fn account_for_misplaced(folders: &BTreeSet<PathBuf>, deployed: &mut Deployed, files: &Files) {
-    let above = folder_of(&folder_of(&deployed.place.file));
+fn account_for_misplaced(folders: &BTreeSet<PathBuf>, deployed: &mut Deployed, files: &AnsibleFiles) {
+    let above = folder_of(&folder_of(&deployed.location.file));
     if folders.contains(&above) || folders.iter().any(|folder| folder.join("group_vars").is_symlink()) {
         return;
     }

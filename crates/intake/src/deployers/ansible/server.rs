@@ -131,7 +131,7 @@ impl<'v> AnsibleServer<'v> {
         server.texts[0].is_uncertain |= !server.unread.is_empty() || !parts.iter().all(is_settled);
 
         let is_whole = server.unread.is_empty();
-        let doubt = |words: &[&str], has: fn(&Part) -> bool| {
+        let uncertainty = |words: &[&str], has: fn(&Part) -> bool| {
             let matters = |line: &str| {
                 line.split(|letter: char| !letter.is_alphanumeric() && letter != '_')
                     .any(|word| words.contains(&word))
@@ -151,8 +151,8 @@ impl<'v> AnsibleServer<'v> {
             }
         };
         server.read_texts(
-            doubt(&["storage", "backend"], |part| part.has_storage),
-            doubt(&["seal", "disabled"], |part| part.has_seal),
+            uncertainty(&["storage", "backend"], |part| part.has_storage),
+            uncertainty(&["seal", "disabled"], |part| part.has_seal),
         );
         server.read_environment(&disk, container);
         Some(server)
@@ -160,7 +160,7 @@ impl<'v> AnsibleServer<'v> {
 
     fn read_texts(&mut self, storage_doubt: Option<&str>, seal_doubt: Option<&str>) {
         let Ok(node) = Node::read(self.texts.clone()) else { return };
-        let seal = node.seal(self.texts[0].source.place(1));
+        let seal = node.seal(self.texts[0].source.location(1));
         self.facts.seal = seal_doubt.into_iter().fold(seal, Fact::doubted);
         self.facts.storage = storage_doubt.into_iter().fold(Some(node.storage.clone()).into(), Fact::doubted);
         self.texts[0].is_uncertain |= storage_doubt.or(seal_doubt).is_some();
@@ -181,9 +181,9 @@ impl<'v> AnsibleServer<'v> {
             {
                 self.facts.seal = Fact::guessed(
                     kind.to_owned(),
-                    format!("{} sets the seal by a variable of the environment", task.place()),
+                    format!("{} sets the seal by a variable of the environment", task.location()),
                 );
-                let stanza = crate::Source::implied(task.place(), format!("seal \"{kind}\" {{}}\n"));
+                let stanza = crate::Source::implied(task.location(), format!("seal \"{kind}\" {{}}\n"));
                 self.texts.push(ServerText { is_uncertain: true, ..ServerText::plain(stanza) });
             } else if found.seal.is_none() && text.contains("_SEAL_TYPE") {
                 self.facts.seal =
@@ -271,10 +271,10 @@ fn literal(addresses: impl IntoIterator<Item = String>) -> BTreeSet<String> {
 }
 
 fn changed_by(task: &Task) -> UnreadFile {
-    let why = format!(
+    let reason = format!(
         "what the task in line {} writes into the server's configuration is not known; copy that \
          configuration from a server, and name the copy instead of the playbook",
-        task.place().line
+        task.location().line
     );
-    UnreadFile { path: task.place().file.clone(), why }
+    UnreadFile { path: task.location().file.clone(), reason }
 }

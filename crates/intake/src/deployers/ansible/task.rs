@@ -1,10 +1,10 @@
 //! A task as it runs on one host: its module, its arguments and the variables that it sees.
 
-use super::files::{Files, is_encrypted, unquoted, words};
+use super::files::{AnsibleFiles, is_encrypted, unquoted, words};
 use crate::template::jinja::{self, Evaluated, Rendered, Scope, Truth};
 use crate::tree::{folder_of, normalised};
 use crate::yaml_tree::{self, Node};
-use crate::{Fact, Place, Source};
+use crate::{Fact, Source, SourceLocation};
 use minijinja::Value;
 use std::path::PathBuf;
 
@@ -67,7 +67,8 @@ impl Module {
             if key == "action" || key == "local_action" {
                 let line = node.text("module").or(node.as_text())?;
                 let (name, rest) = line.split_once(' ').unwrap_or((line, ""));
-                let given = if rest.is_empty() { node.clone() } else { Node::from_text(rest, &node.place) };
+                let given =
+                    if rest.is_empty() { node.clone() } else { Node::from_text(rest, &node.location) };
                 return Some((Self::named(name)?, given));
             }
             // Any other module may write to its destination.
@@ -76,7 +77,7 @@ impl Module {
             let writes = has_destination && !matches!(key.as_str(), "name" | "args" | "vars");
             Some((Self::named(key).or(writes.then_some(Self::Edit))?, node.clone()))
         })?;
-        let mut arguments = Node::empty_map(&given.place);
+        let mut arguments = Node::empty_map(&given.location);
         let entries = arguments.make_map();
         entries.extend(task.get("args").into_iter().chain([&given]).flat_map(Node::entries).cloned());
         if matches!(module, Self::Command | Self::Script) && given.as_text().is_some() {
@@ -86,10 +87,11 @@ impl Module {
                 let (key, value) =
                     word.split_once('=').filter(|(key, _)| !key.contains('{')).unwrap_or(("free_form", word));
                 let is_quoted = module == Self::SetFact || unquoted(value) != value;
-                let text = Source { is_quoted, ..Source::implied(&given.place, unquoted(value).to_owned()) };
+                let text =
+                    Source { is_quoted, ..Source::implied(&given.location, unquoted(value).to_owned()) };
                 entries.push((
                     key.to_owned(),
-                    Node { place: given.place.clone(), value: yaml_tree::Value::Text(text) },
+                    Node { location: given.location.clone(), value: yaml_tree::Value::Text(text) },
                 ));
             }
         }
@@ -105,15 +107,15 @@ pub struct Task<'f> {
     pub runs: Truth,
     /// Whether it acts on another machine than its host.
     pub is_delegated: bool,
-    pub play: Place,
+    pub play: SourceLocation,
     /// The folders of the roles that it is in, the innermost last.
     pub roles: Vec<PathBuf>,
-    pub files: &'f Files<'f>,
+    pub files: &'f AnsibleFiles<'f>,
 }
 
 impl<'f> Task<'f> {
-    pub fn place(&self) -> &Place {
-        &self.arguments.place
+    pub fn location(&self) -> &SourceLocation {
+        &self.arguments.location
     }
 
     /// The first of these arguments that it has.
@@ -138,13 +140,13 @@ impl<'f> Task<'f> {
     }
 
     pub fn fact<T>(&self, value: T, is_sure: bool) -> Fact<T> {
-        let read = Fact::Read(value, self.place().clone());
+        let read = Fact::Read(value, self.location().clone());
         if is_sure { read } else { read.doubted(UNDECIDED) }
     }
 
     /// Where Ansible looks for a file of a kind such as `templates`.
     pub fn search_path(&self, kind: &str) -> Vec<PathBuf> {
-        let task_folder = folder_of(&self.place().file);
+        let task_folder = folder_of(&self.location().file);
         let first = if kind == "tasks" { Some(task_folder.clone()) } else { None };
         let roots = self.roles.iter().rev().cloned().chain([task_folder, folder_of(&self.play.file)]);
         first.into_iter().chain(roots.flat_map(|root| [root.join(kind), root])).collect()
@@ -184,6 +186,6 @@ impl<'f> Task<'f> {
         }
         let data: Value = self.files.expanded(node, &self.scope);
         let scope = Scope::default().with(jinja::Layer::of([("data", data)]));
-        jinja::render(&Source::implied(&node.place, "{{ data | to_nice_json }}".to_owned()), &scope, &[])
+        jinja::render(&Source::implied(&node.location, "{{ data | to_nice_json }}".to_owned()), &scope, &[])
     }
 }

@@ -62,7 +62,7 @@ fn a_play_leads_to_its_hosts_and_their_configurations() {
     let found = one(&[("group_vars/eu.yml", "\u{feff}kms: yes\r\n")]);
     assert_eq!(sheet(&found), "1.0.0 3 raft awskms");
     assert_eq!(found.facts.product.known(), Some(&Product::Vault));
-    assert_eq!(found.facts.seal.place().unwrap().to_string(), format!("{TEMPLATE}:9"));
+    assert_eq!(found.facts.seal.location().unwrap().to_string(), format!("{TEMPLATE}:9"));
     assert!(found.configurations.len() == 3 && found.unread.is_empty());
 }
 
@@ -93,7 +93,7 @@ fn variables_behind_a_link_count_and_those_that_were_not_named_give_guesses() {
     std::fs::write(&shared.file, &shared.text).unwrap();
     std::os::unix::fs::symlink(&root, root.join("group_vars")).unwrap();
     let release = |tree: Tree| {
-        Evaluated::of(&Files::new(&tree).variables(&root.join("group_vars"), "all").get("release"))
+        Evaluated::of(&AnsibleFiles::new(&tree).variables(&root.join("group_vars"), "all").get("release"))
     };
     assert_eq!(release(Tree::from_iter([shared])).text(), "new");
     assert!(release(Tree::default()).is_guess);
@@ -147,7 +147,7 @@ fn only_the_variables_of_a_known_role_are_read() {
             ("group_vars/safes.yml", "vault_version: 1.21.4\nvault_backend: consul"),
         ]);
         assert_eq!(sheet(&found), expected);
-        assert!(found.unread[0].why.contains("ansible-galaxy role install -r requirements.yml -p roles"));
+        assert!(found.unread[0].reason.contains("ansible-galaxy role install -r requirements.yml -p roles"));
     }
 }
 
@@ -288,9 +288,9 @@ proptest! {
     fn no_inventory_panics(text in r"(\[|\]|a|é|:|1|0|=|'| |\n|!|&|\*|\[a:children\]\n|:vars){0,24}") {
         let tree = Tree::default();
         let mut inventory = Inventory::default();
-        inventory.add_file(&crate::Source::whole("hosts".into(), &text), &Files::new(&tree));
+        inventory.add_file(&crate::Source::whole("hosts".into(), &text), &AnsibleFiles::new(&tree));
         for host in inventory.select(&text).iter().chain(inventory.hosts.keys()).take(5) {
-            inventory.variables(host, Path::new("."), &Files::new(&tree));
+            inventory.variables(host, Path::new("."), &AnsibleFiles::new(&tree));
         }
     }
 }

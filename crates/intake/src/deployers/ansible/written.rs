@@ -114,7 +114,7 @@ impl<'v> Disk<'v> {
             task.is_sure_of(&CRON_FIELDS) && task.is_sure_of(&["special_time", "disabled", "state"]);
         self.write(
             path,
-            Rendered::verbatim(&Source::implied(task.place(), line)),
+            Rendered::verbatim(&Source::implied(task.location(), line)),
             is_sure && !job.is_guess,
             task,
         );

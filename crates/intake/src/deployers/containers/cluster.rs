@@ -32,7 +32,7 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
                 deployed.facts.nodes.doubted("no file shows that these services form one cluster");
         }
         if stack.is_on_one_machine && deployed.facts.nodes.is_known() {
-            deployed.facts.zones = Fact::Read(1, deployed.place.clone());
+            deployed.facts.zones = Fact::Read(1, deployed.location.clone());
         }
         if clusters.len() > 1 {
             let names = stack.environment.iter().chain(members[0].container.names.first());
@@ -42,7 +42,7 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
             deployed.understood.extend(seal.started.texts.iter().map(|text| text.source.file.clone()));
             deployed.assumptions.push(format!(
                 "{} is the server of a transit seal, and is not assessed.",
-                seal.container.place
+                seal.container.location
             ));
         }
         let is_server = |container| servers.iter().any(|server| std::ptr::eq(server.container, container));
@@ -56,8 +56,8 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
 
 fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
     let first = members[0].container;
-    let mut deployed = Deployed::new(stack.by, first.place.clone());
-    let folder = first.place.file.parent().and_then(|folder| folder.file_name()?.to_str());
+    let mut deployed = Deployed::new(stack.by, first.location.clone());
+    let folder = first.location.file.parent().and_then(|folder| folder.file_name()?.to_str());
     deployed.is_example =
         matches!(folder, Some("test" | "tests" | "e2e" | "example" | "examples" | ".devcontainer"));
     deployed.environment.clone_from(&stack.environment);
@@ -97,8 +97,9 @@ fn common<'s, 'c, T: Clone + PartialEq + 's>(
 ) -> Fact<T> {
     let first = of(members[0]);
     let differs = members.iter().any(|server| of(server).value() != first.value());
-    let doubt = members[0].container.doubt.or(differs.then_some("another server has another image"));
-    doubt.into_iter().fold(first.clone(), Fact::doubted)
+    let uncertainty =
+        members[0].container.uncertainty.or(differs.then_some("another server has another image"));
+    uncertainty.into_iter().fold(first.clone(), Fact::doubted)
 }
 
 fn count(members: &[&ContainerServer]) -> Fact<u8> {
@@ -115,7 +116,7 @@ fn count(members: &[&ContainerServer]) -> Fact<u8> {
     if outside.count() > 0 && (sum == 1 || listed > sum) {
         Fact::guessed(
             listed.max(sum),
-            format!("the server at {} joins nodes that are not in its file", first.container.place),
+            format!("the server at {} joins nodes that are not in its file", first.container.location),
         )
     } else if sum == 1
         && first

@@ -4,10 +4,10 @@ use super::container::Container;
 use super::server::ContainerServer;
 use crate::deployed::Deployed;
 use crate::deployers::hosts::{self, started::Started};
-use crate::operation_notes::Doubt;
+use crate::operation_notes::Uncertainty;
 use crate::operations::{self, Mode, Trigger, mode};
 use crate::shell::{Command, Shell, is_script, option, stem};
-use crate::{Fact, Placed, Source, rules, yaml_tree};
+use crate::{Fact, Located, Source, rules, yaml_tree};
 
 /// What a container does is a guess unless it has the address of a server.
 pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut Deployed) {
@@ -21,7 +21,7 @@ pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut D
         let files =
             run.files.placed.iter().filter(|(file, _)| paths.iter().any(|path| file.starts_with(path)));
         deployed.installed.extend(files.map(|(_, text)| text.source.clone()));
-        if let Fact::Read(value, place) = container.restarts.clone()
+        if let Fact::Read(value, location) = container.restarts.clone()
             && !command.mentions("exit-after-auth")
             && !run
                 .files
@@ -31,7 +31,7 @@ pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut D
         {
             let known = deployed.operations.restarts_clients.take().into_iter();
             deployed.operations.restarts_clients =
-                known.chain([Placed { value, place }]).min_by_key(|restarts| restarts.value);
+                known.chain([Located { value, location }]).min_by_key(|restarts| restarts.value);
         }
         return;
     }
@@ -41,18 +41,20 @@ pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut D
     let hosts: Vec<_> = hosts.filter_map(|rest| rest.split('/').next()).collect();
     let named = members.iter().filter(|server| hosts.iter().any(|host| server.container.is_named_in(host)));
     let unseals = run.commands.iter().any(|command| command.mentions("unseal"));
-    let doubt = match named.count() {
+    let uncertainty = match named.count() {
         0 => Some("that container has the address of none of the servers"),
         count if unseals && count < members.len() => Some("that container does not name every server"),
         _ => None,
     };
-    let doubt = doubt.or((!container.replicas.is_known()).then_some("that container may not run"));
+    let uncertainty =
+        uncertainty.or((!container.replicas.is_known()).then_some("that container may not run"));
     let stays_down = container.restarts.value() == Some(&false)
         && run.commands.iter().any(|command| command.repeats || is_cron(command));
-    let doubt = doubt.or(stays_down.then_some("nothing starts that container again after a reboot"));
+    let uncertainty =
+        uncertainty.or(stays_down.then_some("nothing starts that container again after a reboot"));
     if !run.commands.iter().any(|command| mode(command).is_some()) {
         let first_job = deployed.operations.notes.backups.len();
-        add_run(container, &run, container.trigger, doubt, deployed);
+        add_run(container, &run, container.trigger, uncertainty, deployed);
         for file in deployed.operations.notes.backups[first_job..].iter_mut().flat_map(|job| &mut job.file) {
             if let Some(path) =
                 members.iter().find_map(|server| container.path_in(server.container, &file.value))
@@ -64,12 +66,18 @@ pub fn add(container: &Container, members: &[&ContainerServer], deployed: &mut D
 }
 
 /// Adds what a container runs, and its crontabs if it runs cron.
-pub fn add_run(container: &Container, run: &Shell, trigger: Trigger, doubt: Doubt, deployed: &mut Deployed) {
-    let doubt = doubt.or(container.doubt);
-    let trigger = Placed { value: trigger, place: container.place.clone() };
+pub fn add_run(
+    container: &Container,
+    run: &Shell,
+    trigger: Trigger,
+    uncertainty: Uncertainty,
+    deployed: &mut Deployed,
+) {
+    let uncertainty = uncertainty.or(container.uncertainty);
+    let trigger = Located { value: trigger, location: container.location.clone() };
     let first_job = deployed.operations.notes.backups.len();
     for file in
-        operations::read_container(run, &container.image.name, trigger, doubt, &mut deployed.operations)
+        operations::read_container(run, &container.image.name, trigger, uncertainty, &mut deployed.operations)
     {
         deployed.take_if_new(&file.path, file.taken_for);
     }
@@ -77,7 +85,8 @@ pub fn add_run(container: &Container, run: &Shell, trigger: Trigger, doubt: Doub
         job.is_in_container = true;
         let Some(file) = &job.file else { continue };
         if !container.mounts.iter().any(|mount| mount.is_lasting && file.value.starts_with(&mount.target)) {
-            job.doubt = Some("the job writes to no lasting volume, and no command was seen to copy the file");
+            job.uncertainty =
+                Some("the job writes to no lasting volume, and no command was seen to copy the file");
         }
     }
     if run.commands.iter().any(is_cron) {
@@ -89,7 +98,7 @@ pub fn add_run(container: &Container, run: &Shell, trigger: Trigger, doubt: Doub
         hosts::install(&machine, deployed);
         deployed.operations.notes.destinations[first..]
             .iter_mut()
-            .for_each(|file| file.doubt = file.doubt.or(doubt));
+            .for_each(|file| file.uncertainty = file.uncertainty.or(uncertainty));
     }
 }
 
@@ -106,7 +115,7 @@ fn monitoring_files<'m>(machine: &'m Shell) -> Vec<&'m Source> {
         documents.iter().flatten().filter(|document| document.at("alerting.alertmanagers").is_some());
     let patterns = alerting.flat_map(|document| document.list("rule_files"));
     let patterns: Vec<_> =
-        patterns.map(|pattern| path.with_file_name(pattern.words()).display().to_string()).collect();
+        patterns.map(|pattern| path.with_file_name(pattern.plain_text()).display().to_string()).collect();
     let is_named = |file: &str| {
         patterns.iter().any(|pattern| {
             pattern

@@ -17,7 +17,9 @@ const SERVICES_MAX: usize = 200;
 
 pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let is_relevant = |project: &Project| {
-        project.services().any(|service| service.get("build").is_some() || names_the_server(&service.words()))
+        project
+            .services()
+            .any(|service| service.get("build").is_some() || names_the_server(&service.plain_text()))
     };
     projects(tree).into_iter().filter(is_relevant).map(|project| stack(&project, tree)).collect()
 }
@@ -28,9 +30,9 @@ pub fn toolboxes(tree: &Tree) -> Vec<PathBuf> {
         let command: Vec<_> = ["entrypoint", "command"].iter().filter_map(|key| service.get(key)).collect();
         service.get("ports").is_none()
             && (service.is_on("stdin_open") || !command.is_empty())
-            && command
-                .iter()
-                .all(|words| matches!(words.words().trim().trim_start_matches("/bin/"), "sh" | "bash"))
+            && command.iter().all(|command| {
+                matches!(command.plain_text().trim().trim_start_matches("/bin/"), "sh" | "bash")
+            })
     };
     let is_toolbox = |project: &Project| !project.is_incomplete && project.services().all(is_shell);
     projects(tree).into_iter().filter(is_toolbox).flat_map(|project| project.files).collect()
@@ -56,7 +58,7 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
         files: project.files.iter().map(|path| TakenFile::new(path, FileRole::ComposeFile)).collect(),
         unread: project
             .is_incomplete
-            .then(|| UnreadFile { path: project.files[0].clone(), why: reason.into() })
+            .then(|| UnreadFile { path: project.files[0].clone(), reason: reason.into() })
             .into_iter()
             .collect::<Vec<_>>(),
     }
@@ -64,17 +66,18 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
 
 /// A path is relative to the file in which it stands.
 fn path_at(node: &Node, path: &str) -> PathBuf {
-    folder(&node.place.file).join(path)
+    folder(&node.location.file).join(path)
 }
 
 fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree: &Tree) -> Container {
-    let image = Image::named(service.text("image").unwrap_or_default(), &service.place_of("image"));
-    let mut container = Container::new(name, &service.place, image);
+    let image = Image::named(service.text("image").unwrap_or_default(), &service.location_of("image"));
+    let mut container = Container::new(name, &service.location, image);
     container.runs_as_root =
         matches!(service.text("user").and_then(|user| user.split(':').next()), Some("root" | "0"));
     build(service, project, tree, &mut container);
-    let words =
-        |node: &Node| node.as_text().map_or_else(|| node.items().iter().map(Node::words).collect(), split);
+    let words = |node: &Node| {
+        node.as_text().map_or_else(|| node.items().iter().map(Node::plain_text).collect(), split)
+    };
     if let Some(entrypoint) = service.get("entrypoint") {
         container.image.entrypoint = words(entrypoint);
         container.image.command.clear();
@@ -92,21 +95,22 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
     let of_networks =
         networks.flat_map(|network| network.list("aliases").iter().chain(network.get("ipv4_address")));
     container.names.extend(
-        of_networks.chain(service.get("hostname")).chain(service.get("container_name")).map(Node::words),
+        of_networks.chain(service.get("hostname")).chain(service.get("container_name")).map(Node::plain_text),
     );
     let labels = service.entries_at("labels").iter().chain(service.entries_at("deploy.labels"));
-    container.labels = labels.map(|(key, node)| node.placed(format!("{key}={}", node.words()))).collect();
+    container.labels =
+        labels.map(|(key, node)| node.placed(format!("{key}={}", node.plain_text()))).collect();
     container.has_health_check =
         service.at("healthcheck.test").is_some() && !service.is_on("healthcheck.disable");
     let active = project.variables.values.get("COMPOSE_PROFILES").map_or("", String::as_str);
     let profiles = service.list("profiles");
     if !profiles.is_empty()
-        && !profiles.iter().any(|profile| active.split(',').any(|name| name == profile.words()))
+        && !profiles.iter().any(|profile| active.split(',').any(|name| name == profile.plain_text()))
     {
         container.replicas = container.replicas.doubted("the service runs only if its profile is chosen");
     }
     if project.is_incomplete {
-        container.doubt = Some("a part of the project was not followed");
+        container.uncertainty = Some("a part of the project was not followed");
     }
     container
 }
@@ -135,15 +139,15 @@ fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Contain
             && name.is_some_and(|name| names_the_server(file_name(name)));
         let starts_server = ["command", "entrypoint"]
             .iter()
-            .any(|key| service.get(key).is_some_and(|words| words.mentions("server")));
+            .any(|key| service.get(key).is_some_and(|command| command.mentions("server")));
         let nearest =
-            service.place.file.ancestors().skip(1).find_map(|folder| tree.get(&folder.join("Dockerfile")));
+            service.location.file.ancestors().skip(1).find_map(|folder| tree.get(&folder.join("Dockerfile")));
         if !is_own || !starts_server {
             return;
         }
         let Some(file) = nearest else { return };
         container.image = Image::built(file, folder(&file.file), &arguments, None, tree);
-        container.doubt = Some("nothing shows that the service's image is built from that Dockerfile");
+        container.uncertainty = Some("nothing shows that the service's image is built from that Dockerfile");
         file
     };
     container.files.push(TakenFile::new(&dockerfile.file, FileRole::Dockerfile));
@@ -152,7 +156,7 @@ fn build(service: &Node, project: &Project, tree: &Tree, container: &mut Contain
 fn environment(service: &Node, project: &Project, tree: &Tree, container: &mut Container) {
     for item in service.one_or_list("env_file") {
         let variables = &mut container.image.machine.variables;
-        match tree.get(&path_at(item, &item.get("path").unwrap_or(item).words())) {
+        match tree.get(&path_at(item, &item.get("path").unwrap_or(item).plain_text())) {
             Some(file) => {
                 variables.load(&file.text);
                 container.files.push(TakenFile::new(&file.file, FileRole::ContainerVariables));
@@ -161,7 +165,7 @@ fn environment(service: &Node, project: &Project, tree: &Tree, container: &mut C
         }
     }
     for (name, value) in service.entries_at("environment") {
-        let passed = || Source::implied(&value.place, project.variables.interpolate(&format!("${name}")));
+        let passed = || Source::implied(&value.location, project.variables.interpolate(&format!("${name}")));
         container.set_variable(name, &value.as_source().cloned().unwrap_or_else(passed));
     }
 }
@@ -200,14 +204,14 @@ fn mounts(service: &Node, project: &Project, tree: &Tree, container: &mut Contai
     }
     for (key, parent) in [("configs", "/"), ("secrets", "/run/secrets/")] {
         for item in service.list(key) {
-            let name = item.get("source").unwrap_or(item).words();
+            let name = item.get("source").unwrap_or(item).plain_text();
             let target =
                 PathBuf::from(parent).join(item.text("target").unwrap_or(&name)).display().to_string();
             let declared = |field| project.document.get(key)?.get(&name)?.get(field);
             match declared("content").and_then(Node::as_source) {
                 Some(content) => container.image.machine.files.put(&target, Text::sure(content.clone())),
                 None => container.mount(
-                    declared("file").map(|file| path_at(file, &file.words())).as_deref(),
+                    declared("file").map(|file| path_at(file, &file.plain_text())).as_deref(),
                     &target,
                     tree,
                 ),
@@ -225,7 +229,7 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
         service.at("deploy.restart_policy.condition").or(service.get("restart").filter(|_| !is_swarm));
     let policy = written.and_then(Node::as_text).unwrap_or(if is_swarm { "any" } else { "no" });
     let restarts =
-        Fact::Read(!matches!(policy, "no" | "none" | "false"), written.unwrap_or(service).place.clone());
+        Fact::Read(!matches!(policy, "no" | "none" | "false"), written.unwrap_or(service).location.clone());
     container.restarts = match written {
         _ if has_gap(policy) => Fact::Unknown,
         None if !is_swarm
@@ -253,14 +257,14 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
     process.supervisor.open_files =
         service.number("ulimits.nofile").or(service.number("ulimits.nofile.hard"));
     process.supervisor.stops_by_kill = service.text("stop_signal") == Some("SIGKILL");
-    let in_memory = service.get("tmpfs").map(Node::words).unwrap_or_default();
+    let in_memory = service.get("tmpfs").map(Node::plain_text).unwrap_or_default();
     process.supervisor.emptied =
         in_memory.split_whitespace().filter_map(|mount| mount.split(':').next()).map(str::to_owned).collect();
     process.may_lack_mlock = !service.mentions("IPC_LOCK") && !service.is_on("privileged");
     // Only Swarm restarts an unhealthy container.
     let unfollowed = ["mem_limit", "deploy.resources.limits.memory", "pids_limit", "read_only", "post_start"];
     for key in unfollowed.into_iter().chain(is_swarm.then_some("healthcheck")) {
-        service.at(key).inspect(|written| process.skip(&written.place, key));
+        service.at(key).inspect(|written| process.skip(&written.location, key));
     }
     if matches!(policy, "always" | "unless-stopped" | "any") {
         container.trigger = Trigger::Supervised;

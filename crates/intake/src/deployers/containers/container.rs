@@ -1,11 +1,11 @@
 //! A container, whichever format describes it.
 
 use crate::deployers::hosts::dockerfile::{ENTRYPOINT, Image};
-use crate::operation_notes::Doubt;
+use crate::operation_notes::Uncertainty;
 use crate::operations::Trigger;
 use crate::shell::{Shell, Text, file_name};
 use crate::yaml_tree::Node;
-use crate::{Fact, Place, Placed, ServerProcess, Source, TakenFile, Tree, UnreadFile};
+use crate::{Fact, Located, ServerProcess, Source, SourceLocation, TakenFile, Tree, UnreadFile};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_input::client_path::is_in;
@@ -24,7 +24,7 @@ pub struct Stack {
 pub struct Container {
     /// Its host names and addresses. The first is that of its service.
     pub names: Vec<String>,
-    pub place: Place,
+    pub location: SourceLocation,
     /// The image, with the mounted files and the variables of the container.
     pub image: Image,
     pub mounts: Vec<Mount>,
@@ -38,7 +38,7 @@ pub struct Container {
     pub process: ServerProcess,
     pub trigger: Trigger,
     /// Labels, or the tags of its service in Consul, as `key=value`.
-    pub labels: Vec<Placed<String>>,
+    pub labels: Vec<Located<String>>,
     /// Whether it replaces the user of its image by root.
     pub runs_as_root: bool,
     /// Whether Docker or Consul checks its health.
@@ -46,7 +46,7 @@ pub struct Container {
     /// The files that build its image or hold its variables.
     pub files: Vec<TakenFile>,
     /// Why it may not run, or may have other files.
-    pub doubt: Doubt,
+    pub uncertainty: Uncertainty,
 }
 
 pub struct Mount {
@@ -57,23 +57,23 @@ pub struct Mount {
 }
 
 impl Container {
-    pub fn new(name: &str, place: &Place, image: Image) -> Self {
+    pub fn new(name: &str, location: &SourceLocation, image: Image) -> Self {
         Self {
             names: vec![name.to_owned()],
-            place: place.clone(),
+            location: location.clone(),
             image,
             mounts: Vec::new(),
             volumes: BTreeMap::new(),
             local_config: None,
-            replicas: Fact::Read(1, place.clone()),
+            replicas: Fact::Read(1, location.clone()),
             restarts: Fact::Unknown,
-            process: ServerProcess::in_container(place),
+            process: ServerProcess::in_container(location),
             trigger: Trigger::Once,
             labels: Vec::new(),
             has_health_check: false,
             runs_as_root: false,
             files: Vec::new(),
-            doubt: None,
+            uncertainty: None,
         }
     }
 
@@ -86,8 +86,10 @@ impl Container {
 
     pub fn set_replicas(&mut self, count: Option<&Node>) {
         if let Some(count) = count {
-            self.replicas =
-                count.words().parse().map_or(Fact::Unknown, |number| Fact::Read(number, count.place.clone()));
+            self.replicas = count
+                .plain_text()
+                .parse()
+                .map_or(Fact::Unknown, |number| Fact::Read(number, count.location.clone()));
         }
     }
 
@@ -127,7 +129,7 @@ impl Container {
     /// `server`.
     pub fn run(&self) -> Shell<'static> {
         let mut machine = self.image.machine.clone();
-        machine.start(&[&self.image.entrypoint[..], &self.image.command].concat(), &self.place);
+        machine.start(&[&self.image.entrypoint[..], &self.image.command].concat(), &self.location);
         let entered = machine.commands.iter().find(|command| command.program() == ENTRYPOINT).cloned();
         let Some((entered, product)) = entered.zip(self.image.release.product.value()) else {
             return machine;
@@ -136,7 +138,7 @@ impl Container {
         let folder = format!("/{}/config", product.name());
         if let Some(text) = entered.environment.get(&variable) {
             let in_place = self.local_config.clone().filter(|source| source.text == *text);
-            let source = in_place.unwrap_or_else(|| Source::implied(&entered.place, text.clone()));
+            let source = in_place.unwrap_or_else(|| Source::implied(&entered.location, text.clone()));
             machine.files.put(&format!("{folder}/local.json"), Text::sure(source));
         }
         let mut words = entered.words[1..].to_vec();
@@ -147,7 +149,7 @@ impl Container {
             words.insert(0, product.binary().into());
         }
         machine.variables.values.extend(entered.environment);
-        machine.start(&words, &self.place);
+        machine.start(&words, &self.location);
         machine
     }
 }

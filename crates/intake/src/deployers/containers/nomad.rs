@@ -9,7 +9,7 @@ use crate::operations::{TURNED_OFF, Trigger, cron_schedule};
 use crate::shell::{Certainty, Shell, Text, UNKNOWN};
 use crate::tree::has_extension;
 use crate::yaml_tree::{Node, Value};
-use crate::{Fact, FileRole, Place, Source, TakenFile, Tree, terraform};
+use crate::{Fact, FileRole, Source, SourceLocation, TakenFile, Tree, terraform};
 use hcl::edit::Span as _;
 use hcl::edit::structure::{Body, Structure};
 use hcl::eval::{Context, Evaluate};
@@ -29,11 +29,12 @@ pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let jobs = tree.sources().filter(is_job).filter_map(|source| job(source, tree));
     let (periodic, others): (Vec<Node>, Vec<Node>) = jobs.partition(|job| job.get("periodic").is_some());
     let stack = |job: &Node| {
-        let beside = periodic.iter().filter(|other| folder(&other.place.file) == folder(&job.place.file));
+        let beside =
+            periodic.iter().filter(|other| folder(&other.location.file) == folder(&job.location.file));
         Stack {
             by: "a Nomad job",
             containers: [job].into_iter().chain(beside).flat_map(|job| containers(job, tree)).collect(),
-            files: vec![TakenFile::new(&job.place.file, FileRole::NomadJob)],
+            files: vec![TakenFile::new(&job.location.file, FileRole::NomadJob)],
             ..Stack::default()
         }
     };
@@ -63,7 +64,7 @@ fn job(source: &Source, tree: &Tree) -> Option<Node> {
         "local",
         hcl::Value::from_iter(locals.map(|local| (local.key.as_str(), evaluated(&local.value, &context)))),
     );
-    node(&body, source.place(1), source, &context, tree).get("job").cloned()
+    node(&body, source.location(1), source, &context, tree).get("job").cloned()
 }
 
 /// What only Nomad can evaluate becomes a gap.
@@ -94,14 +95,14 @@ fn value(expression: &Expression, context: &Context) -> hcl::Value {
 }
 
 /// A block is an entry under its type, which may be repeated.
-fn node(body: &Body, place: Place, source: &Source, context: &Context, tree: &Tree) -> Node {
+fn node(body: &Body, location: SourceLocation, source: &Source, context: &Context, tree: &Tree) -> Node {
     let entry = |structure: &Structure| {
         let before =
             structure.span().and_then(|span| source.text.trim_start_matches('\u{feff}').get(..span.start));
-        let place = source.place(before.unwrap_or_default().matches('\n').count() + 1);
+        let location = source.location(before.unwrap_or_default().matches('\n').count() + 1);
         match structure {
             Structure::Block(block) => {
-                (block.ident.as_str().to_owned(), node(&block.body, place, source, context, tree))
+                (block.ident.as_str().to_owned(), node(&block.body, location, source, context, tree))
             }
             Structure::Attribute(attribute) => {
                 let call = attribute.value.as_func_call().filter(|call| call.name.name.as_str() == "file");
@@ -109,13 +110,15 @@ fn node(body: &Body, place: Place, source: &Source, context: &Context, tree: &Tr
                     call.and_then(|call| tree.get(&folder(&source.file).join(call.args.get(0)?.as_str()?)));
                 let json =
                     serde_json::to_value(value(&attribute.value.clone().into(), context)).unwrap_or_default();
-                let value = file
-                    .map_or_else(|| Node::from_json(&json, &place).value, |file| Value::Text(file.clone()));
-                (attribute.key.as_str().to_owned(), Node { place, value })
+                let value = file.map_or_else(
+                    || Node::from_json(&json, &location).value,
+                    |file| Value::Text(file.clone()),
+                );
+                (attribute.key.as_str().to_owned(), Node { location, value })
             }
         }
     };
-    Node { place, value: Value::Map(body.iter().map(entry).collect()) }
+    Node { location, value: Value::Map(body.iter().map(entry).collect()) }
 }
 
 fn blocks<'n>(parent: &'n Node, kind: &'static str) -> impl Iterator<Item = &'n Node> {
@@ -129,18 +132,22 @@ fn containers(job: &Node, tree: &Tree) -> Vec<Container> {
 
 fn container(job: &Node, group: &Node, task: &Node, tree: &Tree) -> Container {
     let mut image =
-        Image::named(task.text("config.image").unwrap_or_default(), &task.place_of("config.image"));
+        Image::named(task.text("config.image").unwrap_or_default(), &task.location_of("config.image"));
     if let Some(entrypoint) = task.at("config.entrypoint") {
-        image.entrypoint = entrypoint.items().iter().map(Node::words).collect();
+        image.entrypoint = entrypoint.items().iter().map(Node::plain_text).collect();
         image.command.clear();
     }
     if task.at("config.command").or(task.at("config.args")).is_some() {
-        image.command =
-            task.at("config.command").into_iter().chain(task.list("config.args")).map(Node::words).collect();
+        image.command = task
+            .at("config.command")
+            .into_iter()
+            .chain(task.list("config.args"))
+            .map(Node::plain_text)
+            .collect();
     }
     FOLDERS.into_iter().for_each(|(name, path)| image.machine.variables.set(name, path));
     // The servers register under this name in Consul.
-    let mut container = Container::new("vault.service.consul", &task.place, image);
+    let mut container = Container::new("vault.service.consul", &task.location, image);
     container.names.push("active.vault.service.consul".into());
     for (name, value) in blocks(task, "env").flat_map(Node::entries) {
         value.as_source().into_iter().for_each(|value| container.set_variable(name, value));
@@ -148,8 +155,8 @@ fn container(job: &Node, group: &Node, task: &Node, tree: &Tree) -> Container {
     files(task, tree, &mut container);
     mounts(task, tree, &mut container);
     for service in blocks(group, "service").chain(blocks(task, "service")) {
-        container.names.extend(service.get("name").map(Node::words));
-        container.labels.extend(service.list("tags").iter().map(|tag| tag.placed(tag.words())));
+        container.names.extend(service.get("name").map(Node::plain_text));
+        container.labels.extend(service.list("tags").iter().map(|tag| tag.placed(tag.plain_text())));
         container.has_health_check |= service.get("check").is_some();
     }
     container.set_replicas(group.get("count"));
@@ -157,11 +164,13 @@ fn container(job: &Node, group: &Node, task: &Node, tree: &Tree) -> Container {
         container.replicas = Fact::Unknown;
     }
     let is_off = |key| [task, group, job].iter().find_map(|block| block.text(key)) == Some("0");
-    container.restarts =
-        Fact::Read(!is_off("restart.attempts") || !is_off("reschedule.attempts"), group.place_of("restart"));
+    container.restarts = Fact::Read(
+        !is_off("restart.attempts") || !is_off("reschedule.attempts"),
+        group.location_of("restart"),
+    );
     container.trigger = match job.at("periodic.cron").or(job.at("periodic.crons")) {
         Some(_) if job.flag("periodic.enabled") == Some(false) => Trigger::Scheduled(TURNED_OFF),
-        Some(schedule) => Trigger::Scheduled(cron_schedule(&schedule.words())),
+        Some(schedule) => Trigger::Scheduled(cron_schedule(&schedule.plain_text())),
         None if job.text("type") == Some("batch")
             || task.get("lifecycle").is_some() && !task.is_on("lifecycle.sidecar") =>
         {
@@ -176,13 +185,18 @@ fn files(task: &Node, tree: &Tree, container: &mut Container) {
     let mut downloads = Shell::default();
     for artifact in blocks(task, "artifact") {
         let url = artifact.text("source").unwrap_or_default();
-        downloads.start(&["curl".into(), url.into()], &artifact.place_of("source"));
+        downloads.start(&["curl".into(), url.into()], &artifact.location_of("source"));
         // A folder of a repository, which may be this one.
         if let Some(inner) =
             url.split('?').next().and_then(|url| url.split_once(".git//")).map(|(_, inner)| inner)
         {
             let to = artifact.text("destination").unwrap_or("local");
-            if task.place.file.ancestors().any(|root| container.image.copy(&root.join(inner), "", to, tree)) {
+            if task
+                .location
+                .file
+                .ancestors()
+                .any(|root| container.image.copy(&root.join(inner), "", to, tree))
+            {
                 let files = container.image.machine.files.placed.values_mut();
                 files.for_each(|text| text.certainty = Certainty::Doubtful);
             }
@@ -190,7 +204,7 @@ fn files(task: &Node, tree: &Tree, container: &mut Container) {
     }
     container.image.release = container.image.release.clone().or(installation::release(&downloads.commands));
     for template in blocks(task, "template") {
-        let unknown = Source::implied(&template.place, UNKNOWN.into());
+        let unknown = Source::implied(&template.location, UNKNOWN.into());
         let data = template.get("data").and_then(Node::as_source).unwrap_or(&unknown);
         let machine = &mut container.image.machine;
         if template.is_on("env") {

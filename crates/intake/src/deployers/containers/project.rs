@@ -86,7 +86,7 @@ impl Project {
             variables.values.values_mut().for_each(|value| *value = UNKNOWN.into());
         }
         variables.set("PWD", ".");
-        let document = Node::empty_map(&base.place(1));
+        let document = Node::empty_map(&base.location(1));
         let mut project =
             Self { document, environment: None, variables, files: Vec::new(), is_incomplete: false };
         for source in [base].into_iter().chain(overriding) {
@@ -114,22 +114,24 @@ impl Project {
     fn add(&mut self, path: &Path, tree: &Tree) {
         let Some(mut document) = self.load(path, tree) else { return };
         for item in document.list("include") {
-            for included in item.get("path").unwrap_or(item).words().split(' ') {
+            for included in item.get("path").unwrap_or(item).plain_text().split(' ') {
                 self.add(&folder(path).join(included), tree);
             }
         }
         let services = document.entries_at("services").iter();
         let extended = services.map(|(name, service)| (name.clone(), self.extended(service, tree))).collect();
-        document.set("services", Node { place: document.place.clone(), value: Value::Map(extended) });
+        document.set("services", Node { location: document.location.clone(), value: Value::Map(extended) });
         merge("", &mut self.document, document);
     }
 
     fn extended(&mut self, service: &Node, tree: &Tree) -> Node {
         let mut base = || {
             let name = service.text("extends.service").or(service.text("extends"))?;
-            let own = &service.place.file;
+            let project_file = &service.location.file;
             let document = self.load(
-                &service.text("extends.file").map_or(own.clone(), |file| folder(own).join(file)),
+                &service
+                    .text("extends.file")
+                    .map_or(project_file.clone(), |file| folder(project_file).join(file)),
                 tree,
             )?;
             Some(self.extended(document.get("services")?.get(name)?, tree))
@@ -147,9 +149,9 @@ fn replaces(line: &str) -> bool {
 /// Puts the variables in, drops keys that are repeated, and turns lists of `NAME=value` into mappings.
 fn normalise(key: &str, node: &mut Node, variables: &Variables) {
     if matches!(key, "environment" | "labels" | "args") && !node.items().is_empty() {
-        let entry = |item: &Node| match item.words().split_once('=') {
-            Some((name, value)) => (name.to_owned(), Node::from_text(value, &item.place)),
-            None => (item.words(), Node::null(&item.place)),
+        let entry = |item: &Node| match item.plain_text().split_once('=') {
+            Some((name, value)) => (name.to_owned(), Node::from_text(value, &item.location)),
+            None => (item.plain_text(), Node::null(&item.location)),
         };
         node.value = Value::Map(node.items().iter().map(entry).collect());
     }
@@ -167,18 +169,18 @@ fn normalise(key: &str, node: &mut Node, variables: &Variables) {
 }
 
 fn merge(key: &str, node: &mut Node, later: Node) {
-    node.place = later.place;
+    node.location = later.location;
     match (&mut node.value, later.value) {
         (Value::Map(entries), Value::Map(others)) => {
             for (key, other) in others {
                 match entries.iter_mut().find(|(name, _)| *name == key) {
-                    Some((_, own)) => merge(&key, own, other),
+                    Some((_, base)) => merge(&key, base, other),
                     None => entries.push((key, other)),
                 }
             }
         }
         (Value::List(items), Value::List(others)) if ADDED_LISTS.contains(&key) => items.extend(others),
         (Value::Map(_), Value::Null) => {}
-        (own, other) => *own = other,
+        (base, other) => *base = other,
     }
 }

@@ -30,7 +30,7 @@ pub fn add(members: &[&ContainerServer], others: &[&Container], deployed: &mut D
                 && urls.iter().any(|url| names_server(url))
             {
                 deployed.take(&source.file, FileRole::LoadBalancer);
-                route = route.or(Fact::Read(found.value, found.place));
+                route = route.or(Fact::Read(found.value, found.location));
             } else if is_read_by(container, path)
                 && container.replicas.is_known()
                 && balancer::recognise(source).is_some()

@@ -47,7 +47,7 @@ impl<'c> ContainerServer<'c> {
         started
             .texts
             .iter_mut()
-            .for_each(|text| text.is_uncertain |= may_have_more || container.doubt.is_some());
+            .for_each(|text| text.is_uncertain |= may_have_more || container.uncertainty.is_some());
         for (interface, address) in [
             ("CLUSTER_INTERFACE", "CLUSTER_ADDR"),
             ("REDIRECT_INTERFACE", "API_ADDR"),
@@ -58,7 +58,7 @@ impl<'c> ContainerServer<'c> {
         if container.image.machine.variables.unset == Unset::Unknown {
             let reason = format!(
                 "the `env_file` of the service at {} is missing, and may set a seal",
-                container.place
+                container.location
             );
             started.seal = started.seal.or(Fact::guessed(SHAMIR.into(), reason));
             started.variables.extend(release::VARIABLES.map(str::to_owned));
@@ -120,8 +120,8 @@ impl<'c> ContainerServer<'c> {
 
     /// Whether one joins the other, or both name one store.
     pub fn is_linked_to(&self, other: &Self) -> bool {
-        let Some((own, others)) = self.node.as_ref().zip(other.node.as_ref()) else { return false };
-        if own.is_raft() {
+        let Some((this_node, others)) = self.node.as_ref().zip(other.node.as_ref()) else { return false };
+        if this_node.is_raft() {
             let joins = |one: &Self, another: &Self| {
                 one.joins().iter().flatten().any(|address| another.is_at(address))
             };
@@ -134,19 +134,19 @@ impl<'c> ContainerServer<'c> {
     /// Whether a person could have joined them, or their addresses could lead to one store.
     pub fn is_like(&self, other: &Self) -> bool {
         match (&self.node, &other.node) {
-            (Some(own), Some(others)) if own.is_raft() => {
+            (Some(this_node), Some(others)) if this_node.is_raft() => {
                 others.is_raft()
                     && self.seal() == other.seal()
-                    && own.option("cluster_name") == others.option("cluster_name")
+                    && this_node.option("cluster_name") == others.option("cluster_name")
             }
-            (Some(own), Some(others)) => {
-                own.can_have_peers()
-                    && own.storage.value == others.storage.value
+            (Some(this_node), Some(others)) => {
+                this_node.can_have_peers()
+                    && this_node.storage.value == others.storage.value
                     && ["path", "connection_url", "bucket", "table", "database"]
                         .iter()
                         .all(|key| self.has_same(other, key))
             }
-            (own, others) => own.is_none() && others.is_none(),
+            (this_node, others) => this_node.is_none() && others.is_none(),
         }
     }
 
@@ -163,7 +163,7 @@ impl<'c> ContainerServer<'c> {
         let tag = if is_named { file_name(&image.name).split_once(':') } else { None };
         let version = tag.and_then(|(_, tag)| release::of_text(product, tag)?.version);
         let reason =
-            format!("the command and the image of the service at {} suggest it", self.container.place);
+            format!("the command and the image of the service at {} suggest it", self.container.location);
         Facts {
             version: version.map_or(Fact::Unknown, |version| Fact::guessed(version, &reason)),
             product: Fact::guessed(product, reason),
@@ -178,7 +178,7 @@ impl<'c> ContainerServer<'c> {
             "Set its command to `server`. Copy out what you need first, because that replaces the container.";
         let found = Finding::of_harm(Code::DevMode, Harm::DoesNotStart, what).advising(advice);
         if mode(&self.command) == Some(Mode::DevServer) {
-            Some(found.at([self.container.place.clone()]))
+            Some(found.at([self.container.location.clone()]))
         } else {
             None
         }
@@ -207,7 +207,7 @@ impl<'c> ContainerServer<'c> {
         Some(
             found
                 .advising("Start one container of this service before you replace a node.")
-                .at([self.container.place.clone()]),
+                .at([self.container.location.clone()]),
         )
     }
 
@@ -230,7 +230,7 @@ impl<'c> ContainerServer<'c> {
         }
         Some(
             Finding::of_harm(Code::NoVolume, Harm::LosesData, what)
-                .at([self.container.place.clone(), node.storage.place.clone()])
+                .at([self.container.location.clone(), node.storage.location.clone()])
                 .advising(advice),
         )
     }

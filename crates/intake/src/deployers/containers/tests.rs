@@ -29,7 +29,7 @@ fn a_local_configuration_keeps_its_lines() {
          {indented}      BAO_SEAL_TYPE: awskms\n    command: server"
     );
     let Deployed { facts, configurations, findings, .. } = one(&[("compose.yaml", &compose)]);
-    assert_eq!(configurations[0][0].source.place(1).line, 6);
+    assert_eq!(configurations[0][0].source.location(1).line, 6);
     assert_eq!(facts.product.known(), Some(&Product::OpenBao));
     assert_eq!(facts.version.known().unwrap(), "2.6.2");
     assert_eq!(facts.seal.known().unwrap(), "awskms");

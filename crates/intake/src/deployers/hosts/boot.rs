@@ -6,7 +6,7 @@ use crate::deployed::Deployed;
 use crate::operation_notes::{Destination, fingerprint};
 use crate::operations::{self, Mode, Trigger, mode};
 use crate::shell::{Certainty, Shell, Text, stem};
-use crate::{Facts, Placed, Source};
+use crate::{Facts, Located, Source};
 use std::mem::take;
 use vaultquake_model::Product;
 
@@ -19,8 +19,8 @@ pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
     for source in take(&mut deployed.installed) {
         let hash = fingerprint(&source);
         let paths: Vec<_> = earlier.iter().filter(|destination| destination.fingerprint == hash).collect();
-        for Destination { path, doubt, .. } in &paths {
-            let is_doubtful = doubt.is_some() && !stem(path).ends_with(".timer");
+        for Destination { path, uncertainty, .. } in &paths {
+            let is_doubtful = uncertainty.is_some() && !stem(path).ends_with(".timer");
             let certainty = if is_doubtful { Certainty::Doubtful } else { Certainty::Sure };
             machine.files.placed.insert(path.clone(), Text { source: source.clone(), certainty });
         }
@@ -49,15 +49,15 @@ pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
         deployed.configurations.clear();
         started.add_to(deployed);
     }
-    let trigger = Placed { value: Trigger::Once, place: script.place(1) };
+    let trigger = Located { value: Trigger::Once, location: script.location(1) };
     operations::read_container(&machine, "", trigger, None, &mut deployed.operations);
     install(&machine, deployed);
     // An earlier script has enabled its timers.
     for destination in &mut deployed.operations.notes.destinations {
         if stem(&destination.path).ends_with(".timer")
-            && earlier.contains(&Destination { doubt: None, ..destination.clone() })
+            && earlier.contains(&Destination { uncertainty: None, ..destination.clone() })
         {
-            destination.doubt = None;
+            destination.uncertainty = None;
         }
     }
 }
@@ -68,7 +68,7 @@ pub(crate) fn install(machine: &Shell, deployed: &mut Deployed) {
         let destination = Destination {
             fingerprint: fingerprint(&text.source),
             path: path.clone(),
-            doubt: machine.doubt_about(path, text),
+            uncertainty: machine.uncertainty_about(path, text),
         };
         let destinations = &mut deployed.operations.notes.destinations;
         if destinations.iter().all(|known| known.fingerprint != destination.fingerprint) {
@@ -79,7 +79,7 @@ pub(crate) fn install(machine: &Shell, deployed: &mut Deployed) {
 }
 
 /// What matters of the unit in the makers' packages, if the script uses that one.
-fn add_packaged_unit(package: &Placed<Product>, machine: &mut Shell) {
+fn add_packaged_unit(package: &Located<Product>, machine: &mut Shell) {
     let name = package.value.name();
     let unit = format!("{name}.service");
     let is_used = machine.commands.iter().any(|command| {
@@ -97,7 +97,8 @@ fn add_packaged_unit(package: &Placed<Product>, machine: &mut Shell) {
          ExecStart=/usr/bin/{program} server -config={files}.hcl\nRestart=on-failure\nRestartSec=5\n\
          ExecReload=/bin/kill --signal HUP $MAINPID\n"
     );
-    machine
-        .files
-        .put(&format!("/usr/lib/systemd/system/{unit}"), Text::sure(Source::implied(&package.place, text)));
+    machine.files.put(
+        &format!("/usr/lib/systemd/system/{unit}"),
+        Text::sure(Source::implied(&package.location, text)),
+    );
 }

@@ -22,11 +22,14 @@ pub(super) fn run(source: &Source, machine: &mut Shell) {
     };
     document.list("bootcmd").iter().for_each(|item| command(item, machine));
     for file in document.list("write_files") {
-        let content = content(file).unwrap_or_else(|| Source::implied(&file.place, UNKNOWN.into()));
+        let content = content(file).unwrap_or_else(|| Source::implied(&file.location, UNKNOWN.into()));
         machine.write(file.text("path").unwrap_or(UNKNOWN), Text::sure(content), file.is_on("append"));
     }
     for package in document.list("packages") {
-        machine.start(&["apt".into(), "install".into(), package.words().replace(' ', "=")], &package.place);
+        machine.start(
+            &["apt".into(), "install".into(), package.plain_text().replace(' ', "=")],
+            &package.location,
+        );
     }
     let scripts = machine.files.placed.iter().filter(|(path, _)| path.starts_with("/var/lib/cloud/scripts"));
     for script in scripts.map(|(_, text)| text.source.clone()).collect::<Vec<_>>() {
@@ -41,7 +44,7 @@ fn content(file: &Node) -> Option<Source> {
         None | Some("text/plain") => Some(source.clone()),
         Some("b64" | "base64") => {
             let bytes = BASE64_STANDARD.decode(source.text.replace(['\n', ' '], "")).ok()?;
-            Some(Source::implied(&source.place(1), String::from_utf8(bytes).ok()?.replace("\r\n", "\n")))
+            Some(Source::implied(&source.location(1), String::from_utf8(bytes).ok()?.replace("\r\n", "\n")))
         }
         Some(_) => None,
     }
@@ -50,6 +53,6 @@ fn content(file: &Node) -> Option<Source> {
 fn command(item: &Node, machine: &mut Shell) {
     match item.as_source() {
         Some(script) => machine.run(script),
-        None => machine.start(&item.items().iter().map(Node::words).collect::<Vec<_>>(), &item.place),
+        None => machine.start(&item.items().iter().map(Node::plain_text).collect::<Vec<_>>(), &item.location),
     }
 }

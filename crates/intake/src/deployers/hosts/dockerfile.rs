@@ -3,7 +3,7 @@
 use super::installation;
 use crate::shell::{Shell, Text, Unset, Variables, file_name, split};
 use crate::tree::normalised;
-use crate::{Facts, Place, Source, Tree};
+use crate::{Facts, Source, SourceLocation, Tree};
 use std::collections::BTreeMap;
 use std::path::Path;
 
@@ -24,9 +24,12 @@ pub(crate) struct Image {
 }
 
 impl Image {
-    pub fn named(name: &str, place: &Place) -> Self {
-        let mut image =
-            Self { name: name.to_owned(), release: installation::of_image(name, place), ..Self::default() };
+    pub fn named(name: &str, location: &SourceLocation) -> Self {
+        let mut image = Self {
+            name: name.to_owned(),
+            release: installation::of_image(name, location),
+            ..Self::default()
+        };
         image.machine.variables.unset = Unset::Empty;
         if image.release.product.is_known() {
             image.entrypoint = vec![ENTRYPOINT.into()];
@@ -48,7 +51,7 @@ impl Image {
         let mut image = Self::default();
         let mut global: Option<Variables> = None;
         for (keyword, rest) in instructions(dockerfile) {
-            let place = rest.place(1);
+            let location = rest.location(1);
             if keyword == "FROM" {
                 if Some(stage.as_str()) == target {
                     break;
@@ -58,7 +61,7 @@ impl Image {
                 let mut words = line.split_whitespace().filter(|word| !word.starts_with("--"));
                 let name = words.next().unwrap_or_default();
                 stages.insert(stage, image);
-                image = stages.get(name).cloned().unwrap_or_else(|| Self::named(name, &place));
+                image = stages.get(name).cloned().unwrap_or_else(|| Self::named(name, &location));
                 stage = words.nth(1).unwrap_or_default().to_owned();
                 continue;
             }
@@ -79,9 +82,10 @@ impl Image {
                 }
             } else if let Some(from) = words.iter().find_map(|word| word.strip_prefix("--from=")) {
                 if words.iter().any(|word| matches!(file_name(word), "vault" | "bao")) {
-                    image.release = stages
-                        .get(from)
-                        .map_or_else(|| installation::of_image(from, &place), |stage| stage.release.clone());
+                    image.release = stages.get(from).map_or_else(
+                        || installation::of_image(from, &location),
+                        |stage| stage.release.clone(),
+                    );
                 }
             } else {
                 image.apply(&keyword, &rest, &words, context, tree);
@@ -119,7 +123,7 @@ impl Image {
                 }
             }
             ("RUN", _) => {
-                machine.start(&command(), &rest.place(1));
+                machine.start(&command(), &rest.location(1));
                 let installed = installation::release(&std::mem::take(&mut machine.commands));
                 if installed.product.value().is_some() {
                     self.release = installed;
@@ -163,7 +167,7 @@ fn instructions(dockerfile: &Source) -> Vec<(String, Source)> {
             text.pop();
             text.extend([" ", lines.next().map_or("", |(_, next)| next)]);
         }
-        found.push((keyword.to_ascii_uppercase(), Source::implied(&dockerfile.place(number), text)));
+        found.push((keyword.to_ascii_uppercase(), Source::implied(&dockerfile.location(number), text)));
     }
     found
 }

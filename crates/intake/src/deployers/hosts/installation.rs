@@ -4,7 +4,7 @@ use crate::operation_notes::read_unless;
 use crate::operations::{Mode, mode};
 use crate::release::{self, Release};
 use crate::shell::{Certainty, Command, file_name, has_gap};
-use crate::{Fact, Facts, Place, Placed};
+use crate::{Fact, Facts, Located, SourceLocation};
 use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
 
@@ -27,7 +27,7 @@ pub(crate) fn release(commands: &[Command]) -> Facts {
     let has_other_version = found
         .iter()
         .any(|(other, _)| other.version != last.version || other.is_enterprise != last.is_enterprise);
-    let mut facts = facts(last, &command.place);
+    let mut facts = facts(last, &command.location);
     let reason = "the files do not decide which command installs the server";
     if is_doubtful || has_other_product {
         facts.product = facts.product.doubted(reason);
@@ -38,29 +38,30 @@ pub(crate) fn release(commands: &[Command]) -> Facts {
     facts
 }
 
-pub(crate) fn of_image(image: &str, place: &Place) -> Facts {
-    release::of_image(image).map(|release| facts(&release, place)).unwrap_or_default()
+pub(crate) fn of_image(image: &str, location: &SourceLocation) -> Facts {
+    release::of_image(image).map(|release| facts(&release, location)).unwrap_or_default()
 }
 
-fn facts(release: &Release, place: &Place) -> Facts {
+fn facts(release: &Release, location: &SourceLocation) -> Facts {
     let version = |number: String| {
         let floats = number.matches('.').count() < 2;
-        read_unless(floats.then_some("that stands for the newest patch release"), number, place)
+        read_unless(floats.then_some("that stands for the newest patch release"), number, location)
     };
     Facts {
-        product: Fact::Read(release.product, place.clone()),
+        product: Fact::Read(release.product, location.clone()),
         version: release.full_version().map(version).unwrap_or_default(),
         ..Facts::default()
     }
 }
 
 /// The product whose package, and so whose unit, is installed.
-pub(super) fn package(commands: &[Command]) -> Option<Placed<Product>> {
+pub(super) fn package(commands: &[Command]) -> Option<Located<Product>> {
     let mut installs = commands
         .iter()
         .filter(|command| installs_packages(command) && command.certainty != Certainty::Doubtful);
-    installs
-        .find_map(|command| Some(Placed { value: installed(command)?.product, place: command.place.clone() }))
+    installs.find_map(|command| {
+        Some(Located { value: installed(command)?.product, location: command.location.clone() })
+    })
 }
 
 fn installs_packages(command: &Command) -> bool {

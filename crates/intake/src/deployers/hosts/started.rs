@@ -71,11 +71,11 @@ impl Started {
         };
         let seal = match command.variable("SEAL_TYPE") {
             Some(kind) if kind != SHAMIR && all_types("seal").contains(kind) => {
-                Fact::Read(kind.to_owned(), command.place.clone())
+                Fact::Read(kind.to_owned(), command.location.clone())
             }
             Some(kind) if has_gap(kind) => Fact::guessed(
                 SHAMIR.into(),
-                format!("no file shows the `SEAL_TYPE` that the server at {} gets", command.place),
+                format!("no file shows the `SEAL_TYPE` that the server at {} gets", command.location),
             ),
             _ => Fact::Unknown,
         };

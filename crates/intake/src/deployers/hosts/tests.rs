@@ -12,7 +12,7 @@ const START: &str = "apt-get install -y vault\nsystemctl enable --now vault\n";
 fn booted(scripts: &[&str]) -> Deployed {
     let source = |text: &str| Source::whole("boot".into(), text);
     let tree = Tree::default();
-    let mut deployed = Deployed::new("a machine", source("").place(1));
+    let mut deployed = Deployed::new("a machine", source("").location(1));
     scripts.iter().for_each(|script| follow(&source(script), &mut deployed));
     operations::read_all(&deployed.installed, &[], &tree, &mut deployed.operations);
     deployed.facts = deployed.facts.or(operations::facts(&deployed.operations, "raft"));

@@ -1,7 +1,7 @@
 //! Follows the Applications and ApplicationSets of Argo CD.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, Origin, placed_text};
-use super::files::{File, Files, glob, names_server};
+use super::files::{File, ReleaseFiles, glob, names_server};
 use super::kustomize::Kustomize;
 use super::repository;
 use crate::Source;
@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 
 const APPLICATIONS_MAX: usize = 1000;
 
-pub fn application(application: &Object, files: &Files) -> Option<Bundle> {
+pub fn application(application: &Object, files: &ReleaseFiles) -> Option<Bundle> {
     let spec = application.node.get("spec")?;
     let sources = spec.list("sources");
     let mut bundle = Bundle::default();
@@ -26,7 +26,7 @@ pub fn application(application: &Object, files: &Files) -> Option<Bundle> {
     let is_own = |cluster: &str| cluster == "in-cluster" || cluster.contains("kubernetes.default");
     let mut origin = application.origin.clone();
     origin.cluster = cluster.map(|cluster| if is_own(cluster) { "in-cluster" } else { cluster }.to_owned());
-    origin.unit = Some(format!("{} {}", origin.place, application.name()));
+    origin.unit = Some(format!("{} {}", origin.location, application.name()));
     origin
         .names
         .splice(..0, [application.name()].into_iter().chain(spec.text("destination.name")).map(Into::into));
@@ -35,7 +35,7 @@ pub fn application(application: &Object, files: &Files) -> Option<Bundle> {
     Some(bundle)
 }
 
-fn of_source(source: &Node, application: &Object, files: &Files) -> Option<Bundle> {
+fn of_source(source: &Node, application: &Object, files: &ReleaseFiles) -> Option<Bundle> {
     let repository = source.text("repoURL");
     let of_chart = repository.filter(|url| {
         url.contains("/vault-helm")
@@ -47,7 +47,7 @@ fn of_source(source: &Node, application: &Object, files: &Files) -> Option<Bundl
         return Some(with_plugin(install(chart, source, application, files).into(), source));
     }
     let path = source.text("path")?;
-    let folder = files.in_repository(&application.node.place, path)?;
+    let folder = files.in_repository(&application.node.location, path)?;
     let mut bundle = Bundle::default();
     if let Some(file) = files.kustomization(&folder)
         && source.get("helm").is_none()
@@ -65,7 +65,7 @@ fn of_source(source: &Node, application: &Object, files: &Files) -> Option<Bundl
         origin.is_listed = true;
         check_source(source, path, &folder, files, origin);
         if let Some(file) = overrides.filter(|file| file.folder() == folder) {
-            origin.gap(&file.place(), "overrides the parameters of the application");
+            origin.gap(&file.location(), "overrides the parameters of the application");
         }
     }
     Some(with_plugin(bundle, source))
@@ -73,21 +73,30 @@ fn of_source(source: &Node, application: &Object, files: &Files) -> Option<Bundl
 
 fn with_plugin(mut bundle: Bundle, source: &Node) -> Bundle {
     if let Some(plugin) = source.get("plugin") {
-        bundle.gap(&plugin.place, "has the files rendered by a plugin");
+        bundle.gap(&plugin.location, "has the files rendered by a plugin");
     }
     bundle
 }
 
 /// Leaves a gap unless `found` is what the source has under `path`.
-fn check_source(source: &Node, path: &str, found: &Path, files: &Files, origin: &mut Origin) {
-    origin.gaps.extend(source.get("repoURL").and_then(|url| repository::doubt(url, path, found, files)));
+fn check_source(source: &Node, path: &str, found: &Path, files: &ReleaseFiles, origin: &mut Origin) {
+    origin
+        .gaps
+        .extend(source.get("repoURL").and_then(|url| repository::uncertainty_of(url, path, found, files)));
     if source.text("targetRevision").is_some_and(|name| !["HEAD", "main", "master", ELLIPSIS].contains(&name))
     {
-        origin.gap(&source.place_of("targetRevision"), "names a revision, whose files may differ from these");
+        origin.gap(
+            &source.location_of("targetRevision"),
+            "names a revision, whose files may differ from these",
+        );
     }
 }
 
-fn directory<'f>(source: &'f Node, folder: &'f Path, files: &'f Files) -> impl Iterator<Item = &'f File<'f>> {
+fn directory<'f>(
+    source: &'f Node,
+    folder: &'f Path,
+    files: &'f ReleaseFiles,
+) -> impl Iterator<Item = &'f File<'f>> {
     // Here a star also matches a slash.
     let pattern = |key| source.text(key).map(|text| glob(&text.replace("**", "*").replace('*', "**")));
     let included = pattern("directory.include");
@@ -101,12 +110,12 @@ fn directory<'f>(source: &'f Node, folder: &'f Path, files: &'f Files) -> impl I
     })
 }
 
-fn install(chart: Chart, source: &Node, application: &Object, files: &Files) -> Install {
-    let mut origin = Origin::at(&application.origin.place);
+fn install(chart: Chart, source: &Node, application: &Object, files: &ReleaseFiles) -> Install {
+    let mut origin = Origin::at(&application.origin.location);
     let mut layers = Vec::new();
     for item in source.list("helm.valueFiles") {
         let text = item.as_text().unwrap_or_default();
-        let in_repository = |path| files.in_repository(&application.node.place, path);
+        let in_repository = |path| files.in_repository(&application.node.location, path);
         let reference = text.strip_prefix('$').and_then(|rest| rest.split_once('/'));
         let path = match (reference.filter(|_| !text.starts_with(ELLIPSIS)), &chart) {
             (Some((name, path)), _) => {
@@ -127,7 +136,7 @@ fn install(chart: Chart, source: &Node, application: &Object, files: &Files) -> 
         // A file may also be missing because the user has named only a part of the repository.
         let is_in_sight = path.as_ref().map_or(!layers.is_empty(), |path| path.starts_with(&files.top));
         if !(is_missing && is_in_sight && source.is_on("helm.ignoreMissingValueFiles")) {
-            layers.push(Layer::file(path.unwrap_or_default(), &item.place));
+            layers.push(Layer::file(path.unwrap_or_default(), &item.location));
         }
     }
     layers.extend(source.at("helm.valuesObject").or(source.at("helm.values")).cloned().map(Layer::Inline));
@@ -139,7 +148,7 @@ fn install(chart: Chart, source: &Node, application: &Object, files: &Files) -> 
 }
 
 /// The Applications that it generates.
-pub fn application_set(set: &Object, files: &Files) -> Option<Bundle> {
+pub fn application_set(set: &Object, files: &ReleaseFiles) -> Option<Bundle> {
     let template = set.node.at("spec.template")?;
     let generators = Generators { files, is_go_template: set.node.is_on("spec.goTemplate") };
     let mut bundle = Bundle::default();
@@ -148,16 +157,18 @@ pub fn application_set(set: &Object, files: &Files) -> Option<Bundle> {
             generator.children().find_map(|kind| kind.get("template")).or(generator.get("selector"));
         for parameters in generators.parameters(generator) {
             let mut application = Object { node: template.clone(), ..set.clone() };
-            application.node.set("kind", Node::from_text("Application", &template.place));
+            application.node.set("kind", Node::from_text("Application", &template.location));
             let mut fill = |source: &Source| {
                 let rendered = render(source, &parameters);
-                rendered.gap.inspect(|place| application.origin.gap(place, "is too dynamic to be evaluated"));
+                rendered
+                    .gap
+                    .inspect(|location| application.origin.gap(location, "is too dynamic to be evaluated"));
                 rendered.source.text
             };
             rewrite(&mut application.node, "{{", &mut fill);
             let patch = set.node.at("spec.templatePatch").filter(|patch| patch.mentions("source"));
             if let Some(node) = overriding.or(patch) {
-                application.origin.gap(&node.place, "changes what the ApplicationSet generates");
+                application.origin.gap(&node.location, "changes what the ApplicationSet generates");
             }
             bundle.objects.push(application);
         }
@@ -166,7 +177,7 @@ pub fn application_set(set: &Object, files: &Files) -> Option<Bundle> {
 }
 
 struct Generators<'f> {
-    files: &'f Files<'f>,
+    files: &'f ReleaseFiles<'f>,
     is_go_template: bool,
 }
 
@@ -178,7 +189,7 @@ impl Generators<'_> {
             let combinations = self.parameters(first).into_iter().flat_map(|outer| {
                 let mut second = second.clone();
                 rewrite(&mut second, "{{", &mut |source| render(source, &outer).source.text);
-                let nested = second.get("matrix").map(|_| vec![Node::empty_map(&second.place)]);
+                let nested = second.get("matrix").map(|_| vec![Node::empty_map(&second.location)]);
                 nested.unwrap_or_else(|| self.parameters(&second)).into_iter().map(move |mut inner| {
                     inner.merge(outer.clone());
                     inner
@@ -187,10 +198,10 @@ impl Generators<'_> {
             found.extend(combinations.take(APPLICATIONS_MAX + 1));
         }
         for path in self.paths(generator.list("git.directories"), "/**") {
-            found.push(self.with_path(Node::empty_map(&generator.place), &path));
+            found.push(self.with_path(Node::empty_map(&generator.location), &path));
         }
         for path in self.paths(generator.list("git.files"), "") {
-            let file = self.files.in_repository(&generator.place, &path.to_string_lossy());
+            let file = self.files.in_repository(&generator.location, &path.to_string_lossy());
             let Some(content) = file.and_then(|file| self.files.document(&file)) else { continue };
             let elements = content.items().iter().chain(content.items().is_empty().then_some(content));
             found.extend(
@@ -198,9 +209,9 @@ impl Generators<'_> {
             );
         }
         if found.is_empty() {
-            found.push(Node::empty_map(&generator.place));
+            found.push(Node::empty_map(&generator.location));
         }
-        Budget::take(&generator.place.file, APPLICATIONS_MAX, "applications", found)
+        Budget::take(&generator.location.file, APPLICATIONS_MAX, "applications", found)
     }
 
     /// The paths in the repository that patterns select. With the suffix, a pattern matches files.
@@ -208,7 +219,7 @@ impl Generators<'_> {
         let matches = |entry: &Node| {
             let pattern = entry.text("path")?.trim_start_matches("./").trim_end_matches('/');
             let of_files = format!("{pattern}{suffix}");
-            let whole = self.files.in_repository(&entry.place, &of_files)?;
+            let whole = self.files.in_repository(&entry.location, &of_files)?;
             let root_depth = whole.iter().count().checked_sub(of_files.split('/').count())?;
             let depth = if suffix.is_empty() { usize::MAX } else { pattern.split('/').count() };
             let relative =
@@ -227,15 +238,16 @@ impl Generators<'_> {
     }
 
     fn with_path(&self, mut parameters: Node, folder: &Path) -> Node {
-        let place = parameters.place.clone();
+        let location = parameters.location.clone();
         let segments: Vec<_> = folder.iter().map(|segment| segment.to_string_lossy()).collect();
-        let mut set = |key: &str, text: &str| *parameters.entry(key, &place) = Node::from_text(text, &place);
+        let mut set =
+            |key: &str, text: &str| *parameters.entry(key, &location) = Node::from_text(text, &location);
         let name = segments.last().cloned().unwrap_or_default();
         set(if self.is_go_template { "path.path" } else { "path" }, &segments.join("/"));
         set("path.basename", &name);
         set("path.basenameNormalized", &name.to_lowercase().replace('_', "-"));
         segments.iter().enumerate().for_each(|(index, segment)| set(&format!("path[{index}]"), segment));
-        *parameters.entry("path.segments", &place) = Node::from_json(&segments.into(), &place);
+        *parameters.entry("path.segments", &location) = Node::from_json(&segments.into(), &location);
         parameters
     }
 }

@@ -1,8 +1,8 @@
 //! Decides which objects are in the same cluster as a server.
 
 use super::bundle::{Object, agree};
-use super::files::Files;
-use super::follow::{Found, StartKind};
+use super::files::ReleaseFiles;
+use super::follow::{FoundReleases, StartKind};
 use super::server::HelmServer;
 use crate::tree::shared_depth;
 use std::collections::BTreeMap;
@@ -13,7 +13,7 @@ const FOLLOWED: [&str; 5] = ["Application", "ApplicationSet", "Kustomization", "
 pub struct Neighbour<'f> {
     pub object: &'f Object,
     /// Why it may not be there as it is, as a clause.
-    pub doubt: Option<String>,
+    pub uncertainty: Option<String>,
 }
 
 /// How closely an object is tied to a server. Earlier fields weigh more.
@@ -27,7 +27,11 @@ struct Tie {
 }
 
 /// Of objects with one name it is the nearest, and never one that is nearer to another server of this name.
-pub fn neighbours<'f>(server: &HelmServer, found: &'f Found, files: &Files) -> Vec<Neighbour<'f>> {
+pub fn neighbours<'f>(
+    server: &HelmServer,
+    found: &'f FoundReleases,
+    files: &ReleaseFiles,
+) -> Vec<Neighbour<'f>> {
     let is_rival = |other: &&HelmServer| {
         other.name == server.name && agree(other.namespace.as_ref(), server.namespace.as_ref())
     };
@@ -45,18 +49,18 @@ pub fn neighbours<'f>(server: &HelmServer, found: &'f Found, files: &Files) -> V
         let is_plain = start.kind == StartKind::Manifest && !is_left_out;
         let has_plain_start = found.starts[server.origin.start].kind == StartKind::Manifest;
         for object in start.objects.iter().filter(|object| !FOLLOWED.contains(&object.kind())) {
-            let Some(own) = tie(object, server, files) else { continue };
-            if !own.has_same_unit
+            let Some(link) = tie(object, server, files) else { continue };
+            if !link.has_same_unit
                 && rivals.len() > 1
-                && rivals.iter().any(|rival| tie(object, rival, files) > Some(own))
+                && rivals.iter().any(|rival| tie(object, rival, files) > Some(link))
             {
                 continue;
             }
             let is_applied = is_own
                 || is_plain && (!server.origin.is_listed || has_plain_start && object.origin.is_listed);
             let unapplied =
-                || format!("nothing shows that {} is applied with the servers", object.node.place);
-            let doubt =
+                || format!("nothing shows that {} is applied with the servers", object.node.location);
+            let uncertainty =
                 object.origin.gaps.first().map(|gap| gap.value.clone()).or((!is_applied).then(unapplied));
             let key = (
                 object.kind(),
@@ -64,11 +68,14 @@ pub fn neighbours<'f>(server: &HelmServer, found: &'f Found, files: &Files) -> V
                 object.namespace().or(server.namespace.as_deref()).map(str::to_owned),
             );
             match nearest.get_mut(&key) {
-                Some((tie, other)) if *tie == own && other.object.node.to_json() != object.node.to_json() => {
-                    other.doubt = Some(format!("{} has another object of that name", object.node.place));
+                Some((tie, other))
+                    if *tie == link && other.object.node.to_json() != object.node.to_json() =>
+                {
+                    other.uncertainty =
+                        Some(format!("{} has another object of that name", object.node.location));
                 }
-                Some((tie, _)) if *tie >= own => {}
-                _ => drop(nearest.insert(key, (own, Neighbour { object, doubt }))),
+                Some((tie, _)) if *tie >= link => {}
+                _ => drop(nearest.insert(key, (link, Neighbour { object, uncertainty }))),
             }
         }
     }
@@ -76,7 +83,7 @@ pub fn neighbours<'f>(server: &HelmServer, found: &'f Found, files: &Files) -> V
 }
 
 /// `None` if they are in different environments or clusters.
-fn tie(object: &Object, server: &HelmServer, files: &Files) -> Option<Tie> {
+fn tie(object: &Object, server: &HelmServer, files: &ReleaseFiles) -> Option<Tie> {
     let ours = &server.origin;
     let theirs = &object.origin;
     let is_in_output = server.output == Some(theirs.start);
@@ -84,15 +91,18 @@ fn tie(object: &Object, server: &HelmServer, files: &Files) -> Option<Tie> {
         return None;
     }
     let has_same_start = ours.start == theirs.start;
-    let own = ours.environment(files);
+    let environment = ours.environment(files);
     let other = theirs.environment(files);
     // One build may have several environments, each in its namespace.
     let has_same_namespace =
         object.namespace().is_some() && object.namespace() == server.namespace.as_deref();
     let has_same_unit =
-        has_same_start && ours.unit == theirs.unit && (agree(own, other) || has_same_namespace);
-    let fits =
-        is_in_output || has_same_unit || other.is_none() || own == other || has_same_start && own.is_none();
+        has_same_start && ours.unit == theirs.unit && (agree(environment, other) || has_same_namespace);
+    let fits = is_in_output
+        || has_same_unit
+        || other.is_none()
+        || environment == other
+        || has_same_start && environment.is_none();
     if !fits {
         return None;
     }
@@ -100,7 +110,7 @@ fn tie(object: &Object, server: &HelmServer, files: &Files) -> Option<Tie> {
         is_in_output,
         has_same_unit,
         has_same_start,
-        has_same_environment: own.is_some() && own == other,
-        shared_folders: shared_depth(&ours.place.file, &theirs.place.file),
+        has_same_environment: environment.is_some() && environment == other,
+        shared_folders: shared_depth(&ours.location.file, &theirs.location.file),
     })
 }

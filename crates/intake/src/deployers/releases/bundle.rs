@@ -1,9 +1,9 @@
 //! What a tool applies to a cluster: objects and releases of charts, each with how it was reached.
 
-use super::files::{self, File, Files};
+use super::files::{self, File, ReleaseFiles};
 use crate::location::environment_in;
 use crate::yaml_tree::Node;
-use crate::{Place, Placed, Source};
+use crate::{Located, Source, SourceLocation};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -43,7 +43,7 @@ pub enum Chart {
     Remote {
         name: String,
         repository: Option<String>,
-        version: Option<Placed<String>>,
+        version: Option<Located<String>>,
     },
     /// A chart in this folder.
     Local(PathBuf),
@@ -52,19 +52,19 @@ pub enum Chart {
 #[derive(Clone)]
 pub enum Layer {
     /// A file of values, with the place that names it.
-    File(Placed<PathBuf>),
+    File(Located<PathBuf>),
     /// A mapping, or a text with one.
     Inline(Node),
     /// A key of `helm --set`.
     Set(String, Node),
     /// Why its values are not seen, as a clause.
-    Hidden(Placed<String>),
+    Hidden(Located<String>),
 }
 
 #[derive(Clone)]
 pub struct Origin {
     /// The outermost layer that is about it, such as an overlay or the last file of values.
-    pub place: Place,
+    pub location: SourceLocation,
     /// The number of the starting point from which it was reached.
     pub start: usize,
     /// The Application or the Kustomization of Flux that applies it.
@@ -80,64 +80,64 @@ pub struct Origin {
     /// The files that shape it.
     pub files: Vec<PathBuf>,
     /// What was not evaluated and may change anything about it, each as a clause.
-    pub gaps: Vec<Placed<String>>,
+    pub gaps: Vec<Located<String>>,
     /// The command that prints it.
     pub command: String,
 }
 
 impl Origin {
-    pub fn at(place: &Place) -> Self {
+    pub fn at(index: &SourceLocation) -> Self {
         Self {
-            place: place.clone(),
+            location: index.clone(),
             start: 0,
             unit: None,
             cluster: None,
             is_listed: false,
             is_loose: false,
             names: Vec::new(),
-            files: vec![place.file.clone()],
+            files: vec![index.file.clone()],
             gaps: Vec::new(),
             command: KUBECTL_GET.into(),
         }
     }
 
     /// The cause follows the place in a clause, such as `is not valid YAML`.
-    pub fn gap(&mut self, place: &Place, cause: &str) {
-        self.gaps.push(clause(place, cause));
+    pub fn gap(&mut self, location: &SourceLocation, cause: &str) {
+        self.gaps.push(clause(location, cause));
     }
 
     /// Notes what an outer step has in common with everything that it applies.
-    pub fn inherit(&mut self, outer: &Self, files: &Files) {
+    pub fn inherit(&mut self, outer: &Self, files: &ReleaseFiles) {
         self.unit.clone_from(&outer.unit);
         self.cluster.clone_from(&outer.cluster);
         self.command.clone_from(&outer.command);
         self.is_listed |= outer.is_listed;
-        self.names.extend(outer.names.iter().cloned().chain(files.names(&outer.place.file)));
+        self.names.extend(outer.names.iter().cloned().chain(files.names(&outer.location.file)));
         self.files.extend_from_slice(&outer.files);
         self.gaps.extend_from_slice(&outer.gaps);
     }
 
     /// Makes a file its place, unless the place would then no longer tell the environment.
-    pub fn move_to(&mut self, file: &File, files: &Files) {
-        if files.environment(&self.place.file).is_none() || files.environment(&file.path).is_some() {
-            self.names.extend(files.names(&self.place.file));
-            self.place = file.place();
+    pub fn move_to(&mut self, file: &File, files: &ReleaseFiles) {
+        if files.environment(&self.location.file).is_none() || files.environment(&file.path).is_some() {
+            self.names.extend(files.names(&self.location.file));
+            self.location = file.location();
         }
     }
 
-    pub fn environment(&self, files: &Files) -> Option<&'static str> {
+    pub fn environment(&self, files: &ReleaseFiles) -> Option<&'static str> {
         files
-            .environment(&self.place.file)
+            .environment(&self.location.file)
             .or_else(|| self.names.iter().find_map(|name| environment_in(name)))
     }
 }
 
-pub fn clause(place: &Place, cause: &str) -> Placed<String> {
-    Placed { value: format!("{place} {cause}"), place: place.clone() }
+pub fn clause(location: &SourceLocation, cause: &str) -> Located<String> {
+    Located { value: format!("{location} {cause}"), location: location.clone() }
 }
 
-pub fn placed_text(node: &Node, path: &str) -> Option<Placed<String>> {
-    Some(Placed { value: node.text(path)?.to_owned(), place: node.place_of(path) })
+pub fn placed_text(node: &Node, path: &str) -> Option<Located<String>> {
+    Some(Located { value: node.text(path)?.to_owned(), location: node.location_of(path) })
 }
 
 /// Whether two namespaces, clusters or environments may be the same.
@@ -147,7 +147,7 @@ pub fn agree<T: PartialEq>(one: Option<T>, other: Option<T>) -> bool {
 
 impl Object {
     pub fn new(node: Node) -> Self {
-        Self { origin: Origin::at(&node.place), former_names: Vec::new(), node }
+        Self { origin: Origin::at(&node.location), former_names: Vec::new(), node }
     }
 
     pub fn kind(&self) -> &str {
@@ -178,7 +178,7 @@ impl Object {
             let node = entry("data")?;
             Some(Node::from_text(
                 String::from_utf8(BASE64_STANDARD.decode(node.as_text()?).ok()?).ok()?,
-                &node.place,
+                &node.location,
             ))
         };
         plain.or_else(decoded).filter(|node| !node.mentions("ENC[") && self.origin.gaps.is_empty())
@@ -199,7 +199,7 @@ impl Install {
 
 impl Chart {
     /// The name may be a whole address, such as that of an OCI artifact.
-    pub fn remote(name: &str, repository: Option<&str>, version: Option<Placed<String>>) -> Self {
+    pub fn remote(name: &str, repository: Option<&str>, version: Option<Located<String>>) -> Self {
         let repository = Some(name).filter(|name| name.contains("://")).or(repository).map(str::to_owned);
         let last = name.trim_end_matches('/').rsplit('/').next().unwrap_or_default();
         let name = last.split([':', '@']).next().unwrap_or_default().trim_end_matches(".git");
@@ -208,15 +208,15 @@ impl Chart {
 }
 
 impl Layer {
-    pub fn file(path: PathBuf, place: &Place) -> Self {
-        Self::File(Placed { value: path, place: place.clone() })
+    pub fn file(path: PathBuf, location: &SourceLocation) -> Self {
+        Self::File(Located { value: path, location: location.clone() })
     }
 
     /// `{ name: server.ha.enabled, value: true }`, as Argo CD and helmfile have it.
     pub fn parameter(item: &Node) -> Self {
         match item.text("name").zip(item.get("value").or(item.get("values"))) {
             Some((key, value)) => Self::Set(key.to_owned(), value.clone()),
-            None => Self::Hidden(clause(&item.place, "sets a value from a file")),
+            None => Self::Hidden(clause(&item.location, "sets a value from a file")),
         }
     }
 }
@@ -225,8 +225,8 @@ impl Bundle {
     pub fn of_file(file: &File) -> Self {
         let mut bundle =
             Self::of_documents(if file.matters { file.documents().to_vec() } else { Vec::new() });
-        if let Some(place) = file.matters.then(|| file.fault()).flatten() {
-            bundle.gap(place, "is a template whose variables are not known");
+        if let Some(location) = file.matters.then(|| file.fault()).flatten() {
+            bundle.gap(location, "is a template whose variables are not known");
         }
         bundle.reached.insert(file.path.clone());
         bundle
@@ -252,15 +252,15 @@ impl Bundle {
         of_objects.chain(self.installs.iter_mut().map(|install| &mut install.origin))
     }
 
-    pub fn gap(&mut self, place: &Place, cause: &str) {
-        self.origins().for_each(|origin| origin.gap(place, cause));
+    pub fn gap(&mut self, location: &SourceLocation, cause: &str) {
+        self.origins().for_each(|origin| origin.gap(location, cause));
     }
 
     /// Gives the namespace to whatever has none.
     pub fn default_namespace(&mut self, namespace: Option<&str>) {
         let Some(namespace) = namespace else { return };
         for object in self.objects.iter_mut().filter(|object| object.namespace().is_none()) {
-            object.node.set("metadata.namespace", Node::from_text(namespace, &object.node.place));
+            object.node.set("metadata.namespace", Node::from_text(namespace, &object.node.location));
         }
         for install in &mut self.installs {
             install.namespace.get_or_insert_with(|| namespace.to_owned());

@@ -1,14 +1,14 @@
 //! Merges the values of a release, and decides whether its chart is an official one or wraps one.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, clause, placed_text};
-use super::files::{self, File, Files, names_server};
+use super::files::{self, File, ReleaseFiles, names_server};
 use super::server::{Form, HelmServer, Release, has_official_keys};
 use super::transform::NOT_GIVEN;
 use crate::go_template::{ELLIPSIS, render, rewrite};
 use crate::kubernetes::runs_servers;
 use crate::tree::normalised;
 use crate::yaml_tree::{Node, Value};
-use crate::{Fact, Placed, kubernetes, release};
+use crate::{Fact, Located, kubernetes, release};
 use std::path::Path;
 use vaultquake_model::Product;
 
@@ -23,7 +23,7 @@ const OFFICIAL: [&str; 5] = [
 const NOT_OFFICIAL: &str = "is about a chart other than the official one, whose templates are not evaluated";
 
 /// Adds the servers of a release, and returns the other objects and the subcharts that it has.
-pub fn open(mut install: Install, files: &Files, servers: &mut Vec<HelmServer>) -> Bundle {
+pub fn open(mut install: Install, files: &ReleaseFiles, servers: &mut Vec<HelmServer>) -> Bundle {
     if let Some(installs) = alternatives(&install, files) {
         return Bundle { installs, ..Bundle::default() };
     }
@@ -31,7 +31,7 @@ pub fn open(mut install: Install, files: &Files, servers: &mut Vec<HelmServer>) 
     let mut leads_on = true;
     if let Chart::Local(folder) = &install.chart {
         let defaults = files.get(&folder.join("values.yaml"));
-        install.layers.splice(..0, defaults.map(|file| Layer::file(file.path.clone(), &file.place())));
+        install.layers.splice(..0, defaults.map(|file| Layer::file(file.path.clone(), &file.location())));
         bundle.reached.insert(folder.join("Chart.yaml"));
         leads_on = may_deploy(folder, files);
         if leads_on
@@ -63,11 +63,11 @@ pub fn open(mut install: Install, files: &Files, servers: &mut Vec<HelmServer>) 
 }
 
 /// Whether the text of a chart shows that it may deploy a server, itself or through others.
-pub fn may_deploy(folder: &Path, files: &Files) -> bool {
+pub fn may_deploy(folder: &Path, files: &ReleaseFiles) -> bool {
     files.below(folder).iter().any(|file| match file.name.as_str() {
         "Chart.yaml" | "requirements.yaml" if file.has("file://") => {
             let dependencies = file.documents().iter().flat_map(|chart| chart.list("dependencies"));
-            dependencies.map(Node::words).any(|words| files::mentions_server(&words))
+            dependencies.map(Node::plain_text).any(|dependency| files::mentions_server(&dependency))
         }
         "Chart.yaml" | "requirements.yaml" => names_server(&file.source.text),
         _ => {
@@ -79,19 +79,20 @@ pub fn may_deploy(folder: &Path, files: &Files) -> bool {
 }
 
 /// `values-$ENVIRONMENT.yaml` stands for one release with each file that fits.
-fn alternatives(install: &Install, files: &Files) -> Option<Vec<Install>> {
+fn alternatives(install: &Install, files: &ReleaseFiles) -> Option<Vec<Install>> {
     let (index, path) = install.layers.iter().enumerate().find_map(|(index, layer)| match layer {
         Layer::File(path) if path.value.to_string_lossy().contains(ELLIPSIS) => Some((index, path)),
         _ => None,
     })?;
     let with_file = |file: &File| {
         let mut install = install.clone();
-        install.layers[index] = Layer::file(file.path.clone(), &path.place);
+        install.layers[index] = Layer::file(file.path.clone(), &path.location);
         for layer in &mut install.layers {
             if let Layer::File(other) = layer
                 && other.value.to_string_lossy().contains(ELLIPSIS)
             {
-                *layer = Layer::Hidden(clause(&other.place, "names a file by a variable that is not known"));
+                *layer =
+                    Layer::Hidden(clause(&other.location, "names a file by a variable that is not known"));
             }
         }
         install
@@ -104,13 +105,13 @@ fn alternatives(install: &Install, files: &Files) -> Option<Vec<Install>> {
 struct Opened {
     install: Install,
     values: Node,
-    hidden: Option<Placed<String>>,
+    hidden: Option<Located<String>>,
 }
 
 impl Opened {
-    fn merge(mut install: Install, files: &Files) -> Self {
+    fn merge(mut install: Install, files: &ReleaseFiles) -> Self {
         let layers = std::mem::take(&mut install.layers);
-        let mut opened = Self { values: Node::empty_map(&install.origin.place), hidden: None, install };
+        let mut opened = Self { values: Node::empty_map(&install.origin.location), hidden: None, install };
         for layer in layers {
             if let Err(error) = opened.lay(layer, files) {
                 // What is hidden on top of other values may override any of them.
@@ -128,7 +129,7 @@ impl Opened {
         opened
     }
 
-    fn lay(&mut self, layer: Layer, files: &Files) -> Result<(), Placed<String>> {
+    fn lay(&mut self, layer: Layer, files: &ReleaseFiles) -> Result<(), Located<String>> {
         let documents = match layer {
             Layer::Hidden(reason) => return Err(reason),
             Layer::Set(key, mut node) => {
@@ -138,18 +139,18 @@ impl Opened {
                 self.values.set(&key, node.unquoted());
                 return Ok(());
             }
-            Layer::Inline(Node { value: Value::Text(source), place }) => {
+            Layer::Inline(Node { value: Value::Text(source), location }) => {
                 let documents = files::documents(&source).ok();
                 let documents = documents.filter(|all| !all.is_empty() || !source.text.contains("${"));
-                documents.ok_or_else(|| clause(&place, "has values that cannot be read"))?
+                documents.ok_or_else(|| clause(&location, "has values that cannot be read"))?
             }
             Layer::Inline(node) => vec![node],
             Layer::File(path) => {
-                let file = files.get(&path.value).ok_or_else(|| clause(&path.place, NOT_GIVEN))?;
+                let file = files.get(&path.value).ok_or_else(|| clause(&path.location, NOT_GIVEN))?;
                 let origin = &mut self.install.origin;
                 origin.files.push(file.source.file.clone());
                 origin.move_to(file, files);
-                file.fault().inspect(|place| origin.gap(place, "is not valid YAML"));
+                file.fault().inspect(|location| origin.gap(location, "is not valid YAML"));
                 file.documents().to_vec()
             }
         };
@@ -163,7 +164,7 @@ impl Opened {
     fn official(
         &self,
         product: Product,
-        version: Option<Placed<String>>,
+        version: Option<Located<String>>,
         is_identified: bool,
     ) -> Option<Form> {
         let version = Fact::from(version).map(|text| text.trim_start_matches(['=', 'v']).to_owned());
@@ -181,12 +182,12 @@ impl Opened {
     }
 
     fn other(&mut self, product: Product) -> Form {
-        self.doubt(NOT_OFFICIAL);
+        self.mark_uncertain(NOT_OFFICIAL);
         Form::OtherChart(product)
     }
 
-    fn doubt(&mut self, cause: &str) {
-        self.install.origin.gaps.push(clause(&self.install.origin.place, cause));
+    fn mark_uncertain(&mut self, cause: &str) {
+        self.install.origin.gaps.push(clause(&self.install.origin.location, cause));
     }
 
     /// A chart that has the name of an official one.
@@ -194,7 +195,7 @@ impl Opened {
         &mut self,
         product: Product,
         repository: Option<&str>,
-        version: Option<Placed<String>>,
+        version: Option<Located<String>>,
     ) -> Option<Form> {
         let repository = repository.filter(|url| url.contains('.') && !url.contains("${"));
         if repository.is_some_and(|url| OFFICIAL.iter().any(|official| url.contains(official))) {
@@ -205,7 +206,7 @@ impl Opened {
             return if runs_servers(&self.values) { Some(self.other(product)) } else { None };
         }
         if !has_keys || repository.is_some() {
-            self.doubt("is about a chart that is not known to be the official one");
+            self.mark_uncertain("is about a chart that is not known to be the official one");
         }
         self.official(product, version, false)
     }
@@ -218,12 +219,12 @@ impl Opened {
                 node.set("spec", spec);
             }
             if files::name(&node).is_empty() {
-                node.set("metadata.name", Node::from_text(&self.install.name, &node.place));
+                node.set("metadata.name", Node::from_text(&self.install.name, &node.location));
             }
             let mut object = Object { origin: self.install.origin.clone(), ..Object::new(node) };
             object.origin.gaps.extend(self.hidden.clone());
             if !is_app_template && chart != "raw" {
-                object.origin.gap(&object.node.place, NOT_OFFICIAL);
+                object.origin.gap(&object.node.location, NOT_OFFICIAL);
             }
             bundle.objects.push(object);
         }
@@ -233,16 +234,16 @@ impl Opened {
         }
         let product = Product::from_name(&self.install.name)?;
         if has_official_keys(&self.values) {
-            self.doubt("is about a chart that is not known to be the official one");
+            self.mark_uncertain("is about a chart that is not known to be the official one");
             return self.official(product, None, false);
         }
         let is_image = |word: &str| word.contains('/') && release::of_image(word).is_some();
-        if self.values.words().split(' ').any(is_image) { Some(self.other(product)) } else { None }
+        if self.values.plain_text().split(' ').any(is_image) { Some(self.other(product)) } else { None }
     }
 
-    fn local(&mut self, folder: &Path, files: &Files, bundle: &mut Bundle) -> Option<Form> {
+    fn local(&mut self, folder: &Path, files: &ReleaseFiles, bundle: &mut Bundle) -> Option<Form> {
         let chart = files.document(&folder.join("Chart.yaml"))?;
-        self.install.origin.files.push(chart.place.file.clone());
+        self.install.origin.files.push(chart.location.file.clone());
         let product = chart.text("name").and_then(Product::from_name);
         let templates = files.below(&folder.join("templates"));
         if let Some(product) = product
@@ -261,16 +262,16 @@ impl Opened {
             .installs
             .extend(listed.iter().filter_map(|dependency| self.subchart(dependency, folder, files)));
         let unpacked = files.matching(&folder.join("charts/*/Chart.yaml"));
-        for own in unpacked.iter().filter_map(|file| file.documents().first()) {
-            if !listed.iter().any(|dependency| dependency.text("name") == own.text("name")) {
-                bundle.installs.extend(self.subchart(own, folder, files));
+        for chart in unpacked.iter().filter_map(|file| file.documents().first()) {
+            if !listed.iter().any(|dependency| dependency.text("name") == chart.text("name")) {
+                bundle.installs.extend(self.subchart(chart, folder, files));
             }
         }
         let namespace = self.install.namespace.as_deref().unwrap_or(ELLIPSIS);
         let release = serde_json::json!({ "Name": self.install.name, "Namespace": namespace });
         let about = serde_json::json!({ "Name": chart.text("name"), "AppVersion": chart.text("appVersion") });
         let mut context =
-            Node::from_json(&serde_json::json!({ "Release": release, "Chart": about }), &chart.place);
+            Node::from_json(&serde_json::json!({ "Release": release, "Chart": about }), &chart.location);
         context.set("Values", self.values.clone());
         let is_wanted =
             |file: &&File| file.is_data() && (!file.has("repoURL") || names_server(&file.source.text));
@@ -295,15 +296,15 @@ impl Opened {
             object.origin.files.push(file.source.file.clone());
             object.origin.gaps.extend(self.hidden.clone());
             if kubernetes::is_server(&object.node) && file.has("{{") {
-                object.origin.gap(&object.node.place, NOT_OFFICIAL);
-            } else if let Some(place) = &rendered.gap {
-                object.origin.gap(place, "is too dynamic to be evaluated");
+                object.origin.gap(&object.node.location, NOT_OFFICIAL);
+            } else if let Some(location) = &rendered.gap {
+                object.origin.gap(location, "is too dynamic to be evaluated");
             }
         }
         bundle
     }
 
-    fn subchart(&self, dependency: &Node, folder: &Path, files: &Files) -> Option<Install> {
+    fn subchart(&self, dependency: &Node, folder: &Path, files: &ReleaseFiles) -> Option<Install> {
         let name = dependency.text("name")?;
         let conditions = dependency.text("condition").unwrap_or_default();
         let tags =
@@ -312,15 +313,16 @@ impl Opened {
         {
             return None;
         }
-        let mut values = Node::empty_map(&dependency.place);
+        let mut values = Node::empty_map(&dependency.location);
         if let Some(alias) = dependency.get("alias") {
             values.set("nameOverride", alias.clone());
         }
-        let own = self.values.get(dependency.text("alias").unwrap_or(name));
-        let mut global = Node::empty_map(&dependency.place);
+        let overrides = self.values.get(dependency.text("alias").unwrap_or(name));
+        let mut global = Node::empty_map(&dependency.location);
         let shared = self.values.get("global").filter(|shared| !shared.entries().is_empty());
         shared.into_iter().for_each(|shared| global.set("global", shared.clone()));
-        let layers = [Some(values), own.cloned(), Some(global)].into_iter().flatten().map(Layer::Inline);
+        let layers =
+            [Some(values), overrides.cloned(), Some(global)].into_iter().flatten().map(Layer::Inline);
         let repository = dependency.text("repository");
         let linked = repository.and_then(|url| url.strip_prefix("file://"));
         let copy = normalised(&linked.map_or(folder.join("charts").join(name), |path| folder.join(path)));

@@ -1,8 +1,8 @@
 //! Makes one deployment of the servers that were found in several ways, and names the environments.
 
 use super::bundle::agree;
-use super::files::Files;
-use super::follow::{Found, Start, StartKind};
+use super::files::ReleaseFiles;
+use super::follow::{FoundReleases, Start, StartKind};
 use super::server::{Form, HelmServer};
 use crate::go_template::ELLIPSIS;
 use crate::location::environment_in;
@@ -17,8 +17,8 @@ enum Stage {
     Live,
 }
 
-pub fn distinct(found: &mut Found, files: &Files) {
-    let Found { starts, servers, server_files, .. } = found;
+pub fn distinct(found: &mut FoundReleases, files: &ReleaseFiles) {
+    let FoundReleases { starts, servers, server_files, .. } = found;
     server_files.extend(servers.iter().flat_map(|server| &server.origin.files).cloned());
     // A pipeline may install what a controller also has.
     let is_scripted = |server: &HelmServer| starts[server.origin.start].kind == StartKind::Script;
@@ -26,7 +26,7 @@ pub fn distinct(found: &mut Found, files: &Files) {
     let mut kept: Vec<HelmServer> = Vec::new();
     for server in servers.drain(..) {
         let is_same = |other: &HelmServer| {
-            other.origin.place == server.origin.place
+            other.origin.location == server.origin.location
                 && other.origin.environment(files) == server.origin.environment(files)
                 && (other.content() == server.content() || is_scripted(&server) && !is_scripted(other))
         };
@@ -45,11 +45,11 @@ pub fn distinct(found: &mut Found, files: &Files) {
             && !start.file.applies_files()
             && files.kustomization(start.file.folder()).is_some()
         {
-            server.origin.gap(&start.file.place(), "is not listed by the kustomization beside it");
+            server.origin.gap(&start.file.location(), "is not listed by the kustomization beside it");
         }
     }
 
-    servers.sort_by_key(|server| (server.origin.place.clone(), server.environment.clone()));
+    servers.sort_by_key(|server| (server.origin.location.clone(), server.environment.clone()));
 }
 
 fn stage(server: &HelmServer, start: &Start) -> Stage {
@@ -76,7 +76,7 @@ fn label<'n>(object: &'n Node, key: &str) -> Option<&'n str> {
 }
 
 /// An output takes the place of the one source that it can have come from.
-fn prefer_outputs(mut servers: Vec<HelmServer>, starts: &[Start], files: &Files) -> Vec<HelmServer> {
+fn prefer_outputs(mut servers: Vec<HelmServer>, starts: &[Start], files: &ReleaseFiles) -> Vec<HelmServer> {
     let stage_of = |server: &HelmServer| stage(server, &starts[server.origin.start]);
     servers.sort_by_cached_key(|server| (stage_of(server), !server.origin.is_loose));
     let mut kept: Vec<(Stage, HelmServer)> = Vec::new();
@@ -107,7 +107,9 @@ fn prefer_outputs(mut servers: Vec<HelmServer>, starts: &[Start], files: &Files)
         let environment = output.origin.environment(files);
         let of = |index: &usize| kept[*index].1.origin.environment(files);
         let mut sources: Vec<_> = (0..kept.len()).filter(|index| may_be_source(&kept[*index])).collect();
-        narrow(&mut sources, |index| output.origin.place.file.ends_with(kept[*index].1.output_name(files)));
+        narrow(&mut sources, |index| {
+            output.origin.location.file.ends_with(kept[*index].1.output_name(files))
+        });
         sources.retain(|index| agree(of(index), environment));
         narrow(&mut sources, |index| of(index) == environment);
         narrow(&mut sources, |index| is_beside(&kept[*index].1, &output));
@@ -130,7 +132,7 @@ fn prefer_outputs(mut servers: Vec<HelmServer>, starts: &[Start], files: &Files)
 }
 
 fn is_beside(source: &HelmServer, output: &HelmServer) -> bool {
-    output.origin.files.first().is_some_and(|file| file.parent() == source.origin.place.file.parent())
+    output.origin.files.first().is_some_and(|file| file.parent() == source.origin.location.file.parent())
 }
 
 /// Keeps the preferred ones, if there are any.
@@ -141,11 +143,11 @@ fn narrow(candidates: &mut Vec<usize>, is_preferred: impl Fn(&usize) -> bool) {
 }
 
 /// A name on the way to it that tells its environment, or tells it from others in the same file.
-fn environment(server: &HelmServer, all: &[HelmServer], files: &Files) -> Option<String> {
-    let file = &server.origin.place.file;
+fn environment(server: &HelmServer, all: &[HelmServer], files: &ReleaseFiles) -> Option<String> {
+    let file = &server.origin.location.file;
     let twins: Vec<_> = all
         .iter()
-        .filter(|other| other.origin.place.file == *file && !std::ptr::eq(*other, server))
+        .filter(|other| other.origin.location.file == *file && !std::ptr::eq(*other, server))
         .collect();
     let usual = server.origin.environment(files);
     if twins.is_empty() || usual.is_some() && twins.iter().all(|twin| twin.origin.environment(files) != usual)

@@ -2,15 +2,15 @@
 
 use super::beside::{self, Neighbour};
 use super::bundle::KUBECTL_GET;
-use super::files::Files;
-use super::follow::{Found, StartKind};
+use super::files::ReleaseFiles;
+use super::follow::{FoundReleases, StartKind};
 use super::server::{Form, HelmServer};
 use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::yaml_tree::Node;
 use crate::{Code, Configuration, Fact, Facts, FileRole, Harm, Source, operations};
 
-pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
+pub fn deployed(server: &HelmServer, found: &FoundReleases, files: &ReleaseFiles) -> Deployed {
     let origin = &server.origin;
     let neighbours = beside::neighbours(server, found, files);
     let nodes = |is_wanted: fn(&&Neighbour) -> bool| -> Vec<Node> {
@@ -21,37 +21,37 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
     let base = release.and_then(|release| release.likely_base.as_ref());
     let mut deployed = read(server, base, &all);
     let is_taken = |neighbour: &&Neighbour| {
-        deployed.files.iter().any(|file| file.path == neighbour.object.node.place.file)
+        deployed.files.iter().any(|file| file.path == neighbour.object.node.location.file)
     };
     let taken: Vec<_> = neighbours.iter().filter(is_taken).collect();
     let mut left = Vec::new();
-    if let Some(Neighbour { object, doubt: Some(reason) }) =
-        taken.iter().copied().chain(&neighbours).find(|neighbour| neighbour.doubt.is_some())
+    if let Some(Neighbour { object, uncertainty: Some(reason) }) =
+        taken.iter().copied().chain(&neighbours).find(|neighbour| neighbour.uncertainty.is_some())
     {
-        let certain = read(server, base, &nodes(|neighbour| neighbour.doubt.is_none()));
+        let certain = read(server, base, &nodes(|neighbour| neighbour.uncertainty.is_none()));
         // Alert rules that are left here are read later, as files that nothing refers to.
         let is_left = |source: &mut Source| certain.installed.iter().all(|sure| sure.file != source.file);
         left.extend(deployed.installed.extract_if(.., is_left).map(|source| source.file));
         if origin.gaps.is_empty()
             && let Some(code) = disputed(&deployed, &certain)
         {
-            let why = format!(
+            let reason = format!(
                 "the risk `{}` is open, because {reason}; give the output of `{KUBECTL_GET}`",
                 code.name(),
             );
             deployed.findings.retain(|finding| finding.code != code);
-            deployed.leave(&object.node.place.file, why);
+            deployed.leave(&object.node.location.file, reason);
         }
-        for sighting in &mut deployed.operations.details.sightings {
-            if !certain.operations.details.sightings.contains(sighting) {
-                sighting.place.doubt("that object is applied to this cluster");
+        for sighting in &mut deployed.operations.details.observations {
+            if !certain.operations.details.observations.contains(sighting) {
+                sighting.location.mark_uncertain("that object is applied to this cluster");
             }
         }
-        doubt(&mut deployed, certain, reason);
+        mark_uncertain(&mut deployed, certain, reason);
     }
     if let Some(base) = base {
-        let reason = format!("only its name suggests that {} is installed too", base.place.file.display());
-        doubt(&mut deployed, read(server, None, &all), &reason);
+        let reason = format!("only its name suggests that {} is installed too", base.location.file.display());
+        mark_uncertain(&mut deployed, read(server, None, &all), &reason);
     }
     if let Some(release) = release.filter(|release| !release.is_identified)
         && base
@@ -63,22 +63,22 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
         deployed.facts.product = Fact::guessed(release.product, reason);
     }
     if let Some(gap) = origin.gaps.first() {
-        doubt(&mut deployed, Deployed::new("", origin.place.clone()), &gap.value);
+        mark_uncertain(&mut deployed, Deployed::new("", origin.location.clone()), &gap.value);
     }
     if let Some(gap) = origin.gaps.first().or(release.and_then(|release| release.hidden.as_ref())) {
-        let why = format!(
+        let reason = format!(
             "{}; run `{} > {}` and assess that file with these, but do not commit it, as it may hold secrets",
             gap.value,
             origin.command,
             server.output_name(files)
         );
-        deployed.leave(&gap.place.file, why);
+        deployed.leave(&gap.location.file, reason);
     }
     if let Some(output) = server.output {
         let output = found.starts[output].file.source.file.display();
         deployed.assumptions.push(format!(
             "{output} is read in the place of {}, and is up to date.",
-            origin.place.file.display()
+            origin.location.file.display()
         ));
     }
     let start = &found.starts[origin.start];
@@ -100,12 +100,12 @@ pub fn deployed(server: &HelmServer, found: &Found, files: &Files) -> Deployed {
         && release.is_some_and(|release| release.values.is_on("server.dev.enabled"));
     deployed.is_example |=
         is_copy && origin.unit.is_none() || is_for_tests || files.is_example(&start.file.path);
-    deployed.place = origin.place.clone();
+    deployed.location = origin.location.clone();
     deployed.environment.clone_from(&server.environment);
     deployed
 }
 
-fn taken_for(path: &std::path::Path, files: &Files) -> FileRole {
+fn taken_for(path: &std::path::Path, files: &ReleaseFiles) -> FileRole {
     match files.get(path) {
         Some(file) if file.is_kustomization() => FileRole::Kustomization,
         Some(file) if file.name == "Chart.yaml" => FileRole::HelmChart,
@@ -121,11 +121,12 @@ fn taken_for(path: &std::path::Path, files: &Files) -> FileRole {
 }
 
 fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
-    let place = &server.origin.place;
-    let mut unknown = Deployed { is_on_kubernetes: true, ..Deployed::new("a Helm release", place.clone()) };
+    let location = &server.origin.location;
+    let mut unknown =
+        Deployed { is_on_kubernetes: true, ..Deployed::new("a Helm release", location.clone()) };
     match &server.form {
         Form::Release(release) => {
-            let mut values = base.cloned().unwrap_or_else(|| Node::empty_map(place));
+            let mut values = base.cloned().unwrap_or_else(|| Node::empty_map(location));
             values.merge(release.values.clone());
             let release = HelmRelease {
                 product: release.product,
@@ -133,17 +134,17 @@ fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
                 name: server.name.clone(),
                 namespace: server.namespace.clone(),
                 values,
-                place: place.clone(),
+                location: location.clone(),
                 hidden_values: release.hidden.as_ref().map(|reason| reason.value.clone()),
             };
             kubernetes::of_release(&release, beside).unwrap_or_else(|reason| {
-                unknown.leave(&place.file, reason.to_string());
+                unknown.leave(&location.file, reason.to_string());
                 Deployed { is_example: true, ..unknown }
             })
         }
         Form::Object(node) if node.number("spec.replicas") == Some(0) => {
-            let place = node.place_of("spec.replicas");
-            unknown.leave(&place.file, format!("{place}: {}", kubernetes::NO_REPLICAS));
+            let location = node.location_of("spec.replicas");
+            unknown.leave(&location.file, format!("{location}: {}", kubernetes::NO_REPLICAS));
             Deployed { by: "a workload", ..unknown }
         }
         Form::Object(node) => {
@@ -151,7 +152,8 @@ fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
             kubernetes::of_objects(&objects).pop().unwrap_or(Deployed { by: "a workload", ..unknown })
         }
         Form::OtherChart(product) => {
-            unknown.facts.product = Fact::guessed(*product, format!("the release at {place} has that name"));
+            unknown.facts.product =
+                Fact::guessed(*product, format!("the release at {location} has that name"));
             unknown
         }
     }
@@ -161,12 +163,12 @@ fn read(server: &HelmServer, base: Option<&Node>, beside: &[Node]) -> Deployed {
 fn with_derived(deployed: &Deployed) -> Facts {
     let mut facts = deployed.facts.clone();
     if let Some(node) = deployed.first_node() {
-        let place = &node.storage.place;
+        let location = &node.storage.location;
         if facts.seal.value().is_none() {
-            facts.seal = node.seal(place.clone());
+            facts.seal = node.seal(location.clone());
         }
         if facts.storage.value().is_none() {
-            facts.storage = Fact::Read(node.storage.value.clone(), place.clone());
+            facts.storage = Fact::Read(node.storage.value.clone(), location.clone());
         }
     }
     let of_operations = operations::facts(&deployed.operations, facts.storage_type());
@@ -186,7 +188,7 @@ fn disputed(likely: &Deployed, certain: &Deployed) -> Option<Code> {
 }
 
 /// Turns every fact into a guess that is not the same in what is certain.
-fn doubt(deployed: &mut Deployed, certain: Deployed, reason: &str) {
+fn mark_uncertain(deployed: &mut Deployed, certain: Deployed, reason: &str) {
     let likely = with_derived(deployed);
     let sure = with_derived(&certain);
 

@@ -6,7 +6,7 @@ pub(super) use crate::kubernetes::{kind, name};
 use crate::location::{Root, environment_in};
 use crate::tree::{Tree, folder_of, normalised};
 use crate::yaml_tree::{self, Node};
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeSet, HashMap};
 use std::ffi::OsString;
@@ -34,10 +34,10 @@ pub struct File<'t> {
 #[derive(Default)]
 struct Parsed {
     documents: Vec<Node>,
-    fault: Option<Place>,
+    fault: Option<SourceLocation>,
 }
 
-pub struct Files<'t> {
+pub struct ReleaseFiles<'t> {
     /// Sorted by path.
     pub all: Vec<File<'t>>,
     /// The folder that holds all files.
@@ -55,8 +55,8 @@ impl File<'_> {
         self.path.parent().unwrap_or(&self.path)
     }
 
-    pub fn place(&self) -> Place {
-        self.source.place(1)
+    pub fn location(&self) -> SourceLocation {
+        self.source.location(1)
     }
 
     pub fn has(&self, text: &str) -> bool {
@@ -85,7 +85,7 @@ impl File<'_> {
     }
 
     /// The place at which it stops being plain YAML.
-    pub fn fault(&self) -> Option<&Place> {
+    pub fn fault(&self) -> Option<&SourceLocation> {
         self.parsed().fault.as_ref()
     }
 
@@ -100,19 +100,19 @@ impl File<'_> {
                 };
                 tag.flatten().map_or(Ok(documents), Err)
             });
-            plain.map(|documents| Parsed { documents, fault: None }).unwrap_or_else(|place| {
-                let filled = go_template::render(self.source, &Node::empty_map(&place)).source;
-                Parsed { documents: documents(&filled).unwrap_or_default(), fault: Some(place) }
+            plain.map(|documents| Parsed { documents, fault: None }).unwrap_or_else(|location| {
+                let filled = go_template::render(self.source, &Node::empty_map(&location)).source;
+                Parsed { documents: documents(&filled).unwrap_or_default(), fault: Some(location) }
             })
         })
     }
 
-    fn bare_tag(&self, node: &Node) -> Option<Place> {
+    fn bare_tag(&self, node: &Node) -> Option<SourceLocation> {
         if !matches!(&node.value, yaml_tree::Value::Map(entries) if entries.is_empty()) {
             return node.children().find_map(|child| self.bare_tag(child));
         }
-        let line = self.source.text.lines().nth(node.place.line.checked_sub(1)?)?;
-        if line.contains("{{") && !line.contains("{}") { Some(node.place.clone()) } else { None }
+        let line = self.source.text.lines().nth(node.location.line.checked_sub(1)?)?;
+        if line.contains("{{") && !line.contains("{}") { Some(node.location.clone()) } else { None }
     }
 
     fn has_objects(&self) -> bool {
@@ -124,7 +124,7 @@ impl File<'_> {
     }
 }
 
-impl<'t> Files<'t> {
+impl<'t> ReleaseFiles<'t> {
     pub fn of(tree: &'t Tree) -> Self {
         let paths: Vec<_> = tree.sources().map(|source| normalised(&source.file)).collect();
         let ends: Vec<_> = paths.first().into_iter().chain(paths.last()).cloned().collect();
@@ -222,12 +222,12 @@ impl<'t> Files<'t> {
     }
 
     /// Finds a path that begins at the root of the repository that has this place.
-    pub fn in_repository(&self, place: &Place, path: &str) -> Option<PathBuf> {
+    pub fn in_repository(&self, location: &SourceLocation, path: &str) -> Option<PathBuf> {
         let path = path.trim_start_matches("./").trim_matches('/');
         if matches!(path, "" | ".") {
             return Some(self.top.clone());
         }
-        let folder = folder_of(&place.file);
+        let folder = folder_of(&location.file);
         let (inside, above): (Vec<_>, Vec<_>) =
             folder.ancestors().partition(|root| root.starts_with(&self.top));
         let mut paths = inside.into_iter().rev().chain(above).map(|root| normalised(&root.join(path)));
@@ -259,15 +259,15 @@ impl<'t> Files<'t> {
 }
 
 /// The items of a `List` count as documents, and empty documents do not.
-pub fn documents(source: &Source) -> Result<Vec<Node>, Place> {
+pub fn documents(source: &Source) -> Result<Vec<Node>, SourceLocation> {
     let unpack = |node: Node| if kind(&node) == "List" { node.list("items").to_vec() } else { vec![node] };
     let documents = yaml_tree::documents(source)?.into_iter().flat_map(unpack);
     Ok(documents.filter(|node| node.children().next().is_some()).collect())
 }
 
 /// The folder of a place, as the user would type it.
-pub fn shown_folder(place: &Place) -> String {
-    let folder = place.file.parent().filter(|folder| !folder.as_os_str().is_empty());
+pub fn shown_folder(location: &SourceLocation) -> String {
+    let folder = location.file.parent().filter(|folder| !folder.as_os_str().is_empty());
     folder.unwrap_or(Path::new(".")).display().to_string()
 }
 
@@ -299,7 +299,8 @@ pub fn glob(pattern: &str) -> impl Fn(&str) -> bool + use<> {
 /// The names by which other objects are tied to this one.
 fn telling_names(object: &Node) -> Vec<String> {
     let charts = ["spec.chart", "spec.chartRef", "spec.source", "spec.sources", "spec.url"];
-    let is_release = charts.iter().filter_map(|key| object.at(key)).any(|chart| names_server(&chart.words()));
+    let is_release =
+        charts.iter().filter_map(|key| object.at(key)).any(|chart| names_server(&chart.plain_text()));
     let mut names = Vec::new();
     if is_release || kubernetes::is_server(object) {
         names.extend(object.text("metadata.name").map(str::to_owned));

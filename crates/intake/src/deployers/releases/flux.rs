@@ -1,7 +1,7 @@
 //! The controllers that take their input from other objects: those of Flux, and the Helm controller of k3s.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, Origin, agree, clause, placed_text};
-use super::files::{self, Files};
+use super::files::{self, ReleaseFiles};
 use super::kustomize::Kustomize;
 use super::{repository, transform};
 use crate::go_template::{ELLIPSIS, rewrite};
@@ -15,7 +15,7 @@ const VARIABLE_MAX: usize = 4096;
 
 /// The objects that a controller can see.
 pub struct Cluster<'c> {
-    pub files: &'c Files<'c>,
+    pub files: &'c ReleaseFiles<'c>,
     pub objects: &'c [Object],
 }
 
@@ -68,7 +68,7 @@ impl Cluster<'_> {
         if path.trim_matches(['.', '/']).is_empty() && spec.text("sourceRef.name") != Some("flux-system") {
             return None;
         }
-        let folder = self.files.in_repository(&unit.node.place, path)?;
+        let folder = self.files.in_repository(&unit.node.location, path)?;
         let mut kustomize = Kustomize::new(self.files);
         let mut bundle = kustomize.build_folder(&folder);
         kustomize.finish(spec, &folder, &mut bundle);
@@ -85,13 +85,13 @@ impl Cluster<'_> {
         }
         let source = self.git_source(unit, &bundle);
         let url = source.as_ref().and_then(|source| source.node.at("spec.url"));
-        origin.gaps.extend(url.and_then(|url| repository::doubt(url, path, &folder, self.files)));
+        origin.gaps.extend(url.and_then(|url| repository::uncertainty_of(url, path, &folder, self.files)));
         let pins = ["spec.ref.tag", "spec.ref.commit", "spec.ref.semver"];
         if let Some(pin) = source.as_ref().and_then(|source| pins.iter().find_map(|key| source.node.at(key)))
         {
-            origin.gap(&pin.place, "names a revision, whose files may differ from these");
+            origin.gap(&pin.location, "names a revision, whose files may differ from these");
         }
-        origin.unit = Some(format!("{} {}", unit.origin.place, unit.name()));
+        origin.unit = Some(format!("{} {}", unit.origin.location, unit.name()));
         origin.is_listed = true;
         check_suspension(spec, &mut origin);
         origin.names.insert(0, unit.name().to_owned());
@@ -146,12 +146,12 @@ impl Cluster<'_> {
         if spec.get("chart").or(spec.get("chartRef")).is_none() {
             install
                 .origin
-                .gap(&spec.place, "is a patch, and nothing among the files applies it to a release");
+                .gap(&spec.location, "is a patch, and nothing among the files applies it to a release");
         }
         for item in spec.list("chart.spec.valuesFiles") {
-            let path = self.files.in_repository(&item.place, item.as_text()?);
+            let path = self.files.in_repository(&item.location, item.as_text()?);
             let path = if matches!(install.chart, Chart::Local(_)) { path } else { None };
-            install.layers.push(Layer::file(path.unwrap_or_default(), &item.place));
+            install.layers.push(Layer::file(path.unwrap_or_default(), &item.location));
         }
         let mut targeted = Vec::new();
         for reference in spec.list("valuesFrom") {
@@ -162,7 +162,7 @@ impl Cluster<'_> {
             match reference.text("targetPath") {
                 Some(path) => {
                     let value = if files::kind(reference) != "Secret" { values } else { None };
-                    let value = value.unwrap_or_else(|| Node::from_text(ELLIPSIS, &reference.place));
+                    let value = value.unwrap_or_else(|| Node::from_text(ELLIPSIS, &reference.location));
                     targeted.push(Layer::Set(path.to_owned(), value));
                 }
                 None => install.layers.push(values.map_or_else(|| hidden(reference), Layer::Inline)),
@@ -171,7 +171,7 @@ impl Cluster<'_> {
         install.layers.extend(spec.get("values").cloned().map(Layer::Inline).into_iter().chain(targeted));
         let mut bundle = Bundle::from(install);
         for renderer in spec.list("postRenderers").iter().filter_map(|renderer| renderer.get("kustomize")) {
-            transform::apply(renderer, &folder_of(&spec.place.file), self.files, &mut bundle);
+            transform::apply(renderer, &folder_of(&spec.location.file), self.files, &mut bundle);
         }
         Some(bundle)
     }
@@ -192,7 +192,7 @@ impl Cluster<'_> {
         let name = chart.text("chart").unwrap_or_default();
         let source = || self.follow(chart.get("sourceRef")?, release)?.node.get("spec").cloned();
         let found = if matches!(chart.text("sourceRef.kind"), Some("GitRepository" | "Bucket")) {
-            let folder = self.files.in_repository(&chart.place, name);
+            let folder = self.files.in_repository(&chart.location, name);
             let folder = folder.filter(|folder| self.files.get(&folder.join("Chart.yaml")).is_some());
             folder.map(Chart::Local).or_else(|| of_artifact(&source()?))
         } else {
@@ -232,7 +232,10 @@ impl Cluster<'_> {
 
 fn check_suspension(spec: &Node, origin: &mut Origin) {
     if spec.is_on("suspend") {
-        origin.gap(&spec.place_of("suspend"), "suspends Flux, so that what runs may differ from these files");
+        origin.gap(
+            &spec.location_of("suspend"),
+            "suspends Flux, so that what runs may differ from these files",
+        );
     }
 }
 
@@ -243,7 +246,7 @@ pub fn helm_get(name: &str, namespace: Option<&str>) -> String {
 
 pub fn hidden(reference: &Node) -> Layer {
     Layer::Hidden(clause(
-        &reference.place,
+        &reference.location,
         "takes values from a source that is encrypted or not among the files",
     ))
 }

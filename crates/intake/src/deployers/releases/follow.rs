@@ -1,7 +1,7 @@
 //! Starts at every file that no other refers to, and does what the controllers would do with its objects.
 
 use super::bundle::{Bundle, Object};
-use super::files::{self, File, Files};
+use super::files::{self, File, ReleaseFiles};
 use super::flux::Cluster;
 use super::kustomize::Kustomize;
 use super::server::HelmServer;
@@ -33,7 +33,7 @@ pub enum StartKind {
 }
 
 #[derive(Default)]
-pub struct Found<'f> {
+pub struct FoundReleases<'f> {
     pub starts: Vec<Start<'f>>,
     pub servers: Vec<HelmServer>,
     pub reached: HashSet<PathBuf>,
@@ -44,8 +44,8 @@ pub struct Found<'f> {
 }
 
 /// `claimed` are the files that other tools install.
-pub fn all<'f>(files: &'f Files<'f>, claimed: HashSet<PathBuf>) -> Found<'f> {
-    let mut found = Found { reached: claimed, ..Found::default() };
+pub fn all<'f>(files: &'f ReleaseFiles<'f>, claimed: HashSet<PathBuf>) -> FoundReleases<'f> {
+    let mut found = FoundReleases { reached: claimed, ..FoundReleases::default() };
     // The order saves work: what an earlier one reaches is not built again.
     let mut ordered: Vec<_> = files.all.iter().collect();
     ordered.sort_by_cached_key(|file| (!file.is_kustomization(), file.path.iter().count()));
@@ -78,8 +78,8 @@ pub fn all<'f>(files: &'f Files<'f>, claimed: HashSet<PathBuf>) -> Found<'f> {
     found
 }
 
-impl<'f> Found<'f> {
-    fn start(&mut self, file: &'f File<'f>, kind: StartKind, bundle: Bundle, files: &Files) {
+impl<'f> FoundReleases<'f> {
+    fn start(&mut self, file: &'f File<'f>, kind: StartKind, bundle: Bundle, files: &ReleaseFiles) {
         let mut servers = Vec::new();
         let Bundle { mut objects, reached, .. } = reconcile(file, bundle, files, &mut servers);
         let workloads = objects.extract_if(.., |object| kubernetes::is_server(&object.node));
@@ -116,7 +116,7 @@ impl<'f> Found<'f> {
 }
 
 /// Follows objects until none is left that applies others.
-fn reconcile(start: &File, first: Bundle, files: &Files, servers: &mut Vec<HelmServer>) -> Bundle {
+fn reconcile(start: &File, first: Bundle, files: &ReleaseFiles, servers: &mut Vec<HelmServer>) -> Bundle {
     let mut all = first;
     let mut next = 0;
     // These take their input from objects that may be applied after them.
@@ -131,7 +131,11 @@ fn reconcile(start: &File, first: Bundle, files: &Files, servers: &mut Vec<HelmS
         } else if let Some(object) = all.objects.get(next) {
             // A unit may apply the file that has it.
             let mut is_new = || {
-                followed.insert(format!("{} {:?}", object.name(), object.node.get("spec").map(Node::words)))
+                followed.insert(format!(
+                    "{} {:?}",
+                    object.name(),
+                    object.node.get("spec").map(Node::plain_text)
+                ))
             };
             let mut more = None;
             match object.kind() {

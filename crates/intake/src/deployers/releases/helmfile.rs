@@ -1,7 +1,7 @@
 //! The files in which helmfile and Fleet declare releases.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Origin, clause, placed_text};
-use super::files::{self, File, Files};
+use super::files::{self, File, ReleaseFiles};
 use super::flux::{helm_get, hidden};
 use crate::budget::Budget;
 use crate::go_template::{ELLIPSIS, render, rewrite};
@@ -18,27 +18,27 @@ pub fn is_helmfile(file: &File) -> bool {
 }
 
 /// The releases of each environment.
-pub fn helmfile(file: &File, files: &Files) -> Bundle {
-    let mut state = Node::empty_map(&file.place());
+pub fn helmfile(file: &File, files: &ReleaseFiles) -> Bundle {
+    let mut state = Node::empty_map(&file.location());
     let bases = file.documents().iter().flat_map(|document| document.list("bases"));
     let bases: Vec<_> = bases.map(|base| files.document(&file.folder().join(base.as_text()?))).collect();
     bases.iter().flatten().copied().chain(file.documents()).for_each(|part| state.merge(part.clone()));
     let environments = state.entries_at("environments");
     // Another helmfile may include this one, and give it environments.
-    let unnamed = (ELLIPSIS.to_owned(), Node::empty_map(&state.place));
+    let unnamed = (ELLIPSIS.to_owned(), Node::empty_map(&state.location));
     let mut bundle = Bundle::default();
     let named = Budget::take(&file.source.file, ENVIRONMENTS_MAX, "environments", environments.iter());
     for (name, environment) in named.into_iter().chain(environments.is_empty().then_some(&unnamed)) {
         let values = state_values(&state, environment, file, files);
         let values = if name != ELLIPSIS && bases.iter().all(Option::is_some) { values } else { None };
-        let mut context = Node::empty_map(&state.place);
-        context.set("Environment.Name", Node::from_text(name, &state.place));
+        let mut context = Node::empty_map(&state.location);
+        context.set("Environment.Name", Node::from_text(name, &state.location));
         for key in ["Values", "StateValues", "Environment.Values"] {
             values.iter().for_each(|values| context.set(key, values.clone()));
         }
         // helmfile evaluates these later, for each release.
         for key in ["Release.Name", "Release.Namespace"] {
-            context.set(key, Node::from_text(format!("<{key}>"), &state.place));
+            context.set(key, Node::from_text(format!("<{key}>"), &state.location));
         }
         let rendered = render(file.source, &context);
         let documents = files::documents(&rendered.source).unwrap_or_default();
@@ -51,7 +51,10 @@ pub fn helmfile(file: &File, files: &Files) -> Bundle {
                 install.name
             );
             install.origin.names.push(name.clone());
-            rendered.gap.iter().for_each(|place| install.origin.gap(place, "is too dynamic to be evaluated"));
+            rendered
+                .gap
+                .iter()
+                .for_each(|location| install.origin.gap(location, "is too dynamic to be evaluated"));
             bundle.installs.push(install);
         }
     }
@@ -59,8 +62,8 @@ pub fn helmfile(file: &File, files: &Files) -> Bundle {
 }
 
 /// `None` unless all of them can be read.
-fn state_values(state: &Node, environment: &Node, file: &File, files: &Files) -> Option<Node> {
-    let mut values = Node::empty_map(&state.place);
+fn state_values(state: &Node, environment: &Node, file: &File, files: &ReleaseFiles) -> Option<Node> {
+    let mut values = Node::empty_map(&state.location);
     for item in
         [state.list("values"), environment.list("values"), environment.list("secrets")].into_iter().flatten()
     {
@@ -73,21 +76,27 @@ fn state_values(state: &Node, environment: &Node, file: &File, files: &Files) ->
     Some(values)
 }
 
-fn release(entry: &Node, state: &Node, mut context: Node, file: &File, files: &Files) -> Option<Install> {
+fn release(
+    entry: &Node,
+    state: &Node,
+    mut context: Node,
+    file: &File,
+    files: &ReleaseFiles,
+) -> Option<Install> {
     let mut entry = entry.clone();
     for (key, field) in [("Release.Name", "name"), ("Release.Namespace", "namespace")] {
         let value = entry.text(field).unwrap_or(ELLIPSIS).to_owned();
         let marker = format!("<{key}>");
         rewrite(&mut entry, &marker, &mut |source| source.text.replace(&marker, &value));
-        context.set(key, Node::from_text(value, &entry.place));
+        context.set(key, Node::from_text(value, &entry.location));
     }
     let condition = entry.text("condition").and_then(|path| context.get("Values")?.flag(path));
     if entry.flag("installed") == Some(false) || condition == Some(false) {
         return None;
     }
-    let mut origin = Origin::at(&entry.place);
+    let mut origin = Origin::at(&entry.location);
     for node in NOT_EVALUATED.split(' ').filter_map(|key| entry.get(key)) {
-        origin.gap(&node.place, "changes the release in a way that is not evaluated");
+        origin.gap(&node.location, "changes the release in a way that is not evaluated");
     }
     let mut layers = Vec::new();
     for item in entry.list("values").iter().chain(entry.list("secrets")) {
@@ -97,14 +106,14 @@ fn release(entry: &Node, state: &Node, mut context: Node, file: &File, files: &F
         };
         if let Some(template) = files.get(&path).filter(|named| named.name.ends_with(".gotmpl")) {
             let rendered = render(template.source, &context);
-            rendered.gap.inspect(|place| origin.gap(place, "is too dynamic to be evaluated"));
+            rendered.gap.inspect(|location| origin.gap(location, "is too dynamic to be evaluated"));
             origin.files.push(template.source.file.clone());
             let value = crate::yaml_tree::Value::Text(rendered.source);
-            layers.push(Layer::Inline(Node { place: template.place(), value }));
+            layers.push(Layer::Inline(Node { location: template.location(), value }));
         } else if entry.text("missingFileHandler").is_none_or(|handler| handler == "Error")
             || !files.matching(&path).is_empty()
         {
-            layers.push(Layer::file(path, &item.place));
+            layers.push(Layer::file(path, &item.location));
         }
     }
     layers.extend(entry.list("set").iter().chain(entry.list("setString")).map(Layer::parameter));
@@ -114,7 +123,7 @@ fn release(entry: &Node, state: &Node, mut context: Node, file: &File, files: &F
     Some(Install::new(entry.text("name").unwrap_or("vault"), entry.text("namespace"), chart, layers, origin))
 }
 
-fn chart(entry: &Node, repository: Option<&str>, file: &File, files: &Files) -> Chart {
+fn chart(entry: &Node, repository: Option<&str>, file: &File, files: &ReleaseFiles) -> Chart {
     let name = entry.text("chart").unwrap_or(".");
     let folder = normalised(&file.folder().join(name));
     if repository.is_none() && files.get(&folder.join("Chart.yaml")).is_some() {
@@ -124,7 +133,7 @@ fn chart(entry: &Node, repository: Option<&str>, file: &File, files: &Files) -> 
 }
 
 /// One release for each customisation of a `fleet.yaml`, and one for the clusters that none selects.
-pub fn fleet(file: &File, files: &Files) -> Bundle {
+pub fn fleet(file: &File, files: &ReleaseFiles) -> Bundle {
     let mut bundle = Bundle::default();
     let Some(shared) = file.documents().first() else { return bundle };
     let targets = shared.list("targetCustomizations").iter().filter(|target| !target.is_on("doNotDeploy"));
@@ -136,7 +145,7 @@ pub fn fleet(file: &File, files: &Files) -> Bundle {
         let mut layers = Vec::new();
         for part in [shared].into_iter().chain(target) {
             layers.extend(part.at("helm.values").cloned().map(Layer::Inline));
-            let named = |item: &Node| Some(Layer::file(file.folder().join(item.as_text()?), &item.place));
+            let named = |item: &Node| Some(Layer::file(file.folder().join(item.as_text()?), &item.location));
             layers.extend(part.list("helm.valuesFiles").iter().filter_map(named));
         }
         layers.extend(helm.list("valuesFrom").iter().map(hidden));
@@ -147,10 +156,10 @@ pub fn fleet(file: &File, files: &Files) -> Bundle {
             names: vec![target.and_then(|target| target.text("name")).unwrap_or("default").to_owned()],
             gaps: options
                 .get("kustomize")
-                .map(|node| clause(&node.place, "patches the chart"))
+                .map(|node| clause(&node.location, "patches the chart"))
                 .into_iter()
                 .collect::<Vec<_>>(),
-            ..Origin::at(&helm.place)
+            ..Origin::at(&helm.location)
         };
         let chart = chart(helm, helm.text("repo"), file, files);
         bundle.installs.push(Install::new(&name, namespace, chart, layers, origin));

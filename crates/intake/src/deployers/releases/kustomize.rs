@@ -1,7 +1,7 @@
 //! Builds a kustomization. Objects that cannot matter are left out, and generated names get no hash.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Object, Origin, agree, placed_text};
-use super::files::{File, Files, names_server, shown_folder};
+use super::files::{File, ReleaseFiles, names_server, shown_folder};
 use super::transform::{self, NOT_GIVEN};
 use crate::tree::{folder_of, normalised};
 use crate::yaml_tree::{Node, Value};
@@ -12,25 +12,25 @@ const DEPTH_MAX: usize = 32;
 const BUILDS_MAX: usize = 5_000;
 
 pub struct Kustomize<'f, 't> {
-    files: &'f Files<'t>,
+    files: &'f ReleaseFiles<'t>,
     open: Vec<PathBuf>,
     builds: usize,
 }
 
 impl<'f, 't> Kustomize<'f, 't> {
-    pub fn new(files: &'f Files<'t>) -> Self {
+    pub fn new(files: &'f ReleaseFiles<'t>) -> Self {
         Self { files, open: Vec::new(), builds: 0 }
     }
 
     pub fn build(&mut self, file: &File) -> Bundle {
         let mut bundle = Bundle::default();
         self.extend(file, &mut bundle);
-        let command = format!("kustomize build --enable-helm {}", shown_folder(&file.place()));
+        let command = format!("kustomize build --enable-helm {}", shown_folder(&file.location()));
         let names = std::cell::LazyCell::new(|| self.files.names(&file.path));
         for origin in bundle.origins() {
             // An overlay takes its base from elsewhere. A list of the folders below it is no overlay.
-            if !folder_of(&origin.place.file).starts_with(file.folder()) {
-                origin.place = file.place();
+            if !folder_of(&origin.location.file).starts_with(file.folder()) {
+                origin.location = file.location();
             }
             origin.is_listed = true;
             origin.files.push(file.source.file.clone());
@@ -63,7 +63,7 @@ impl<'f, 't> Kustomize<'f, 't> {
         for entry in spec.list("components") {
             match entry.as_text().and_then(|path| self.files.kustomization(&folder.join(path))) {
                 Some(component) => self.extend(component, bundle),
-                None => bundle.gap(&entry.place, NOT_GIVEN),
+                None => bundle.gap(&entry.location, NOT_GIVEN),
             }
         }
         transform::apply(spec, folder, self.files, bundle);
@@ -75,7 +75,7 @@ impl<'f, 't> Kustomize<'f, 't> {
             return;
         }
         let Some(spec) = file.documents().first() else {
-            return file.fault().into_iter().for_each(|place| bundle.gap(place, "is not valid YAML"));
+            return file.fault().into_iter().for_each(|location| bundle.gap(location, "is not valid YAML"));
         };
         bundle.reached.insert(file.path.clone());
         self.open.push(file.path.clone());
@@ -84,7 +84,7 @@ impl<'f, 't> Kustomize<'f, 't> {
             let path = entry.as_text().unwrap_or_default();
             match self.resource(&file.folder().join(path), file) {
                 Some(resource) => bundle.add(resource),
-                None if names_server(path) => missing.push(&entry.place),
+                None if names_server(path) => missing.push(&entry.location),
                 None => {}
             }
         }
@@ -95,12 +95,12 @@ impl<'f, 't> Kustomize<'f, 't> {
             .installs
             .extend(spec.list("helmCharts").iter().filter_map(|entry| chart(entry, spec, file.folder())));
         self.finish(spec, file.folder(), bundle);
-        missing.into_iter().for_each(|place| bundle.gap(place, NOT_GIVEN));
-        if let Some(place) = file.fault() {
-            bundle.gap(place, "is a template whose variables are not known");
+        missing.into_iter().for_each(|location| bundle.gap(location, NOT_GIVEN));
+        if let Some(location) = file.fault() {
+            bundle.gap(location, "is a template whose variables are not known");
         }
         if self.builds > BUILDS_MAX {
-            bundle.gap(&spec.place, "includes too many kustomizations");
+            bundle.gap(&spec.location, "includes too many kustomizations");
         }
         self.open.pop();
     }
@@ -128,15 +128,15 @@ impl<'f, 't> Kustomize<'f, 't> {
             Some(index) if matches!(entry.text("behavior"), Some("merge" | "replace")) => {
                 bundle.objects.remove(index)
             }
-            _ => Object::new(Node::from_json(&head, &entry.place)),
+            _ => Object::new(Node::from_json(&head, &entry.location)),
         };
-        let data = object.node.entry(if kind == "Secret" { "stringData" } else { "data" }, &entry.place);
+        let data = object.node.entry(if kind == "Secret" { "stringData" } else { "data" }, &entry.location);
         data.make_map().retain(|_| entry.text("behavior") == Some("merge"));
         let mut open = |path: &str| {
             let file = self.files.get(&folder.join(path));
             match file {
                 Some(file) => object.origin.files.push(file.source.file.clone()),
-                None => object.origin.gap(&entry.place, NOT_GIVEN),
+                None => object.origin.gap(&entry.location, NOT_GIVEN),
             }
             bundle.reached.extend(file.map(|file| file.path.clone()));
             file.map(|file| file.source)
@@ -145,15 +145,15 @@ impl<'f, 't> Kustomize<'f, 't> {
         for item in texts("files") {
             let (key, path) = item.split_once('=').unwrap_or((item.rsplit('/').next().unwrap_or(item), item));
             if let Some(source) = open(path) {
-                *data.entry(key, &entry.place) =
-                    Node { place: source.place(1), value: Value::Text(source.clone()) };
+                *data.entry(key, &entry.location) =
+                    Node { location: source.location(1), value: Value::Text(source.clone()) };
             }
         }
         let lines = texts("envs").filter_map(open).flat_map(|source| source.text.lines());
         for (key, value) in lines.chain(texts("literals")).filter_map(|line| line.split_once('=')) {
             let unquoted =
                 ['"', '\''].iter().find_map(|quote| value.strip_prefix(*quote)?.strip_suffix(*quote));
-            *data.entry(key, &entry.place) = Node::from_text(unquoted.unwrap_or(value), &entry.place);
+            *data.entry(key, &entry.location) = Node::from_text(unquoted.unwrap_or(value), &entry.location);
         }
         bundle.objects.push(object);
     }
@@ -162,14 +162,14 @@ impl<'f, 't> Kustomize<'f, 't> {
 fn chart(entry: &Node, spec: &Node, folder: &Path) -> Option<Install> {
     let name = entry.text("name")?;
     let home = folder.join(spec.text("helmGlobals.chartHome").unwrap_or("charts"));
-    let file = |node: &Node| Some(Layer::file(folder.join(node.as_text()?), &node.place));
+    let file = |node: &Node| Some(Layer::file(folder.join(node.as_text()?), &node.location));
     let named = entry.get("valuesFile").and_then(file);
     let inline = entry.get("valuesInline").cloned();
-    let mut origin = Origin::at(&entry.place);
+    let mut origin = Origin::at(&entry.location);
     let layers = match entry.text("valuesMerge").filter(|_| inline.is_some()) {
         Some("replace") => [inline.map(Layer::Inline), None],
         Some("merge") => {
-            origin.gap(&entry.place, "lets other values override its own");
+            origin.gap(&entry.location, "lets other values override its own");
             [inline.map(Layer::Inline), named]
         }
         _ => [named, inline.map(Layer::Inline)],

@@ -2,7 +2,7 @@
 
 use super::bundle::{Chart, Install, Layer, Origin};
 use super::charts::may_deploy;
-use super::files::{self, File, Files, shown_folder};
+use super::files::{self, File, ReleaseFiles, shown_folder};
 use super::server::{Form, HelmServer, Release, has_official_keys};
 use crate::Fact;
 use crate::kubernetes::runs_servers;
@@ -19,7 +19,7 @@ const TOP_KEYS: [&str; 8] =
 const UNREFERENCED: &str = "has values that nothing among the files refers to";
 
 /// The `Chart.yaml` of each chart that may deploy a server. Those that may install others come first.
-pub fn charts<'f>(files: &'f Files<'f>) -> Vec<&'f File<'f>> {
+pub fn charts<'f>(files: &'f ReleaseFiles<'f>) -> Vec<&'f File<'f>> {
     let is_subchart = |file: &File| {
         file.folder().parent().is_some_and(|parent| {
             parent.ends_with("charts") && files.get(&parent.with_file_name("Chart.yaml")).is_some()
@@ -32,14 +32,14 @@ pub fn charts<'f>(files: &'f Files<'f>) -> Vec<&'f File<'f>> {
     charts
 }
 
-fn has_units(chart: &File, files: &Files) -> bool {
+fn has_units(chart: &File, files: &ReleaseFiles) -> bool {
     files.below(&chart.folder().join("templates")).iter().any(File::applies_files)
 }
 
 /// One release with each file of values that no release has, and one with the chart's own values alone.
 pub fn installs_of_chart<'f>(
     chart: &'f File<'f>,
-    files: &'f Files<'f>,
+    files: &'f ReleaseFiles<'f>,
     reached: &HashSet<PathBuf>,
 ) -> Vec<(&'f File<'f>, Install)> {
     let Some(about) = chart.documents().first() else { return Vec::new() };
@@ -49,22 +49,23 @@ pub fn installs_of_chart<'f>(
         files.all.iter().filter(|file| is_overlay(file, chart, files) && !reached.contains(&file.path));
     let overlays: Vec<_> = overlays.collect();
     let install = |overlay: Option<&File>| {
-        let mut origin = Origin { is_loose: true, ..Origin::at(&chart.place()) };
-        origin.command = format!("helm template {name} {} --dependency-update", shown_folder(&chart.place()));
+        let mut origin = Origin { is_loose: true, ..Origin::at(&chart.location()) };
+        origin.command =
+            format!("helm template {name} {} --dependency-update", shown_folder(&chart.location()));
         if let Some(file) = overlay {
             origin.command += &format!(" -f {}", file.source.file.display());
             if is_installed || !file.path.starts_with(chart.folder()) {
-                origin.gap(&file.place(), UNREFERENCED);
+                origin.gap(&file.location(), UNREFERENCED);
             }
-            doubt_fragments(file, &overlays, files, &mut origin);
+            mark_fragments_uncertain(file, &overlays, files, &mut origin);
         } else if files.is_official_copy(chart.folder()) {
             origin.gap(
-                &chart.place(),
+                &chart.location(),
                 "is a copy of a chart, and nothing shows with which values it is installed",
             );
         }
         let layers: Vec<_> =
-            overlay.map(|file| Layer::file(file.path.clone(), &file.place())).into_iter().collect();
+            overlay.map(|file| Layer::file(file.path.clone(), &file.location())).into_iter().collect();
         Install::new(name, None, Chart::Local(chart.folder().into()), layers, origin)
     };
     let is_alone = !is_installed && !overlays.iter().any(|file| replaces_base(file, files));
@@ -72,7 +73,7 @@ pub fn installs_of_chart<'f>(
     alone.into_iter().chain(overlays.iter().map(|file| (*file, install(Some(file))))).collect()
 }
 
-fn is_overlay(file: &File, chart: &File, files: &Files) -> bool {
+fn is_overlay(file: &File, chart: &File, files: &ReleaseFiles) -> bool {
     if !file.name.ends_with(".yaml") && !file.name.ends_with(".yml") {
         return false;
     }
@@ -98,12 +99,12 @@ fn is_overlay(file: &File, chart: &File, files: &Files) -> bool {
 }
 
 /// Values that production overrides are no deployment themselves. Otherwise they may be those of production.
-fn replaces_base(overlay: &File, files: &Files) -> bool {
+fn replaces_base(overlay: &File, files: &ReleaseFiles) -> bool {
     files.environment(&overlay.path).is_none_or(|environment| environment == PRODUCTION)
 }
 
 /// A file such as `values-tls.yaml` may be given to Helm together with any other.
-fn doubt_fragments(file: &File, overlays: &[&File], files: &Files, origin: &mut Origin) {
+fn mark_fragments_uncertain(file: &File, overlays: &[&File], files: &ReleaseFiles, origin: &mut Origin) {
     let is_fragment = |other: &&&File| {
         other.path != file.path
             && other.folder() == file.folder()
@@ -111,7 +112,7 @@ fn doubt_fragments(file: &File, overlays: &[&File], files: &Files, origin: &mut 
             && files.environment(&other.path) == files.environment(&other.folder().join("values.yaml"))
     };
     if let Some(other) = overlays.iter().find(is_fragment) {
-        origin.gap(&other.place(), "has values that may be installed together with these");
+        origin.gap(&other.location(), "has values that may be installed together with these");
     }
 }
 
@@ -125,7 +126,7 @@ struct Bare<'f> {
 }
 
 pub fn bare_values<'f>(
-    files: &'f Files<'f>,
+    files: &'f ReleaseFiles<'f>,
     reached: &HashSet<PathBuf>,
     servers: &[HelmServer],
 ) -> Vec<(&'f File<'f>, HelmServer)> {
@@ -140,12 +141,12 @@ pub fn bare_values<'f>(
     layered(&all, files, is_free)
 }
 
-fn chart_of<'f>(file: &File, files: &'f Files<'f>) -> Option<&'f File<'f>> {
+fn chart_of<'f>(file: &File, files: &'f ReleaseFiles<'f>) -> Option<&'f File<'f>> {
     file.path.ancestors().take(4).find_map(|folder| files.get(&folder.join("Chart.yaml")))
 }
 
 /// Takes `vault/values.yaml` with the key `server`, unless it lies in a chart that installs no other.
-fn may_be_values<'f>(file: &File, files: &'f Files<'f>) -> bool {
+fn may_be_values<'f>(file: &File, files: &'f ReleaseFiles<'f>) -> bool {
     let has_word = |words: &str| words.split(' ').any(|word| file.has(word));
     file.is_data()
         && has_word("server: \"server\" tlsDisable injector: ui:")
@@ -172,7 +173,7 @@ fn without_other_charts<'f>(mut all: Vec<Bare<'f>>, servers: &[HelmServer]) -> V
 /// shared values.
 fn layered<'f>(
     all: &[Bare<'f>],
-    files: &'f Files<'f>,
+    files: &'f ReleaseFiles<'f>,
     is_free: impl Fn(&File) -> bool,
 ) -> Vec<(&'f File<'f>, HelmServer)> {
     let bases: Vec<_> = all.iter().map(|layer| base_of(layer, all, files)).collect();
@@ -191,12 +192,17 @@ fn layered<'f>(
             continue;
         }
         let mut server = server(layer, *base);
-        doubt_fragments(layer.file, &base.map(overlays_of).unwrap_or_default(), files, &mut server.origin);
+        mark_fragments_uncertain(
+            layer.file,
+            &base.map(overlays_of).unwrap_or_default(),
+            files,
+            &mut server.origin,
+        );
         if layer.is_nested
             || chart_of(layer.file, files).is_some()
             || base.is_some_and(|base| !is_free(base.file))
         {
-            server.origin.gap(&layer.values.place, UNREFERENCED);
+            server.origin.gap(&layer.values.location, UNREFERENCED);
         }
         found.push((layer.file, server));
     }
@@ -217,10 +223,11 @@ fn bare<'f>(file: &'f File<'f>) -> Option<Bare<'f>> {
         .entries()
         .iter()
         .find(|(key, node)| Product::from_name(key).is_some() && has_official_keys(node));
-    let own = is_whole.then_some(document).or(wrapped.map(|(_, node)| node));
-    let values = own.cloned().or_else(|| if file.mentions_server { nested(document) } else { None })?;
+    let whole_document = is_whole.then_some(document).or(wrapped.map(|(_, node)| node));
+    let values =
+        whole_document.cloned().or_else(|| if file.mentions_server { nested(document) } else { None })?;
     let product = wrapped.and_then(|(key, _)| Product::from_name(key)).or(product);
-    Some(Bare { file, values, product, is_nested: own.is_none() })
+    Some(Bare { file, values, product, is_nested: whole_document.is_none() })
 }
 
 fn nested(node: &Node) -> Option<Node> {
@@ -239,26 +246,26 @@ fn nested(node: &Node) -> Option<Node> {
 }
 
 /// The shared values in the same folder, or in one above that of an environment.
-fn base_of<'a, 'f>(own: &Bare, all: &'a [Bare<'f>], files: &Files) -> Option<&'a Bare<'f>> {
+fn base_of<'a, 'f>(bare: &Bare, all: &'a [Bare<'f>], files: &ReleaseFiles) -> Option<&'a Bare<'f>> {
     let is_base = |file: &File| {
         let plain = "values vault openbao helm common base default yaml yml";
         words(&file.name).iter().all(|word| is_in(plain, word))
     };
     let is_below = |base: &&Bare| {
-        if base.file.folder() == own.file.folder() {
-            return !is_base(own.file);
+        if base.file.folder() == bare.file.folder() {
+            return !is_base(bare.file);
         }
         let depth = base.file.folder().iter().filter(|name| *name != "base" && *name != "common").count();
-        files.environment(&own.file.path).is_some()
+        files.environment(&bare.file.path).is_some()
             && files.environment(&base.file.path).is_none()
-            && shared_depth(&base.file.path, &own.file.path) >= depth
+            && shared_depth(&base.file.path, &bare.file.path) >= depth
     };
     let bases = all.iter().filter(|base| is_base(base.file) && !base.is_nested).filter(is_below);
-    bases.max_by_key(|base| shared_depth(&base.file.path, &own.file.path))
+    bases.max_by_key(|base| shared_depth(&base.file.path, &bare.file.path))
 }
 
-fn server(own: &Bare, base: Option<&Bare>) -> HelmServer {
-    let layers = || base.into_iter().chain([own]);
+fn server(bare: &Bare, base: Option<&Bare>) -> HelmServer {
+    let layers = || base.into_iter().chain([bare]);
     let is_openbao =
         layers().any(|layer| layer.product == Some(Product::OpenBao) || layer.values.mentions("/openbao/"));
     let (product, name, chart) = if is_openbao {
@@ -266,20 +273,23 @@ fn server(own: &Bare, base: Option<&Bare>) -> HelmServer {
     } else {
         (Product::Vault, "vault", "hashicorp/vault")
     };
-    let mut origin = Origin { is_loose: true, ..Origin::at(&own.file.place()) };
+    let mut origin = Origin { is_loose: true, ..Origin::at(&bare.file.location()) };
     origin.command = format!("helm template {name} {chart}");
     for layer in layers() {
         origin.files.push(layer.file.source.file.clone());
         origin.command += &format!(" -f {}", layer.file.source.file.display());
-        layer.file.fault().inspect(|place| origin.gap(place, "is a template whose variables are not known"));
+        layer
+            .file
+            .fault()
+            .inspect(|location| origin.gap(location, "is a template whose variables are not known"));
     }
-    if own.is_nested || own.file.fault().is_some() {
+    if bare.is_nested || bare.file.fault().is_some() {
         origin.command = format!("helm get manifest {name}");
     }
     let release = Release {
         product,
         version: Fact::Unknown,
-        values: own.values.clone(),
+        values: bare.values.clone(),
         hidden: None,
         is_identified: false,
         likely_base: base.map(|base| base.values.clone()),

@@ -27,11 +27,11 @@ mod understood;
 
 use crate::deployed::Deployed;
 use crate::tree::{Tree, normalised};
-use files::Files;
+use files::ReleaseFiles;
 
 /// The files that `others` have taken, such as values that Terraform installs, start no release.
 pub fn find(tree: &Tree, others: &[Deployed]) -> Vec<Deployed> {
-    let files = Files::of(tree);
+    let files = ReleaseFiles::of(tree);
     let claimed = others.iter().flat_map(|other| &other.files).map(|file| normalised(&file.path));
     let mut found = follow::all(&files, claimed.collect());
     choose::distinct(&mut found, &files);

@@ -74,7 +74,7 @@ pub fn apply(object: &mut Object, patch: &Node) -> Option<()> {
     let mut patch = patch.clone();
     patch.make_map().retain(|(key, _)| key != "kind" && key != "apiVersion");
     patch
-        .entry("metadata", &object.node.place)
+        .entry("metadata", &object.node.location)
         .make_map()
         .retain(|(key, _)| key != "name" && key != "namespace");
     let merges_lists = MERGED_KINDS.contains(&object.kind());
@@ -95,7 +95,7 @@ fn merge(node: &mut Node, patch: &Node, field: &str, merges_lists: bool) {
                 if matches!(child.value, Value::Null) || deletes(child) {
                     node.make_map().retain(|(name, _)| name != key);
                 } else {
-                    merge(node.entry(key, &child.place), child, key, merges_lists);
+                    merge(node.entry(key, &child.location), child, key, merges_lists);
                 }
             }
         }
@@ -109,11 +109,11 @@ fn merge(node: &mut Node, patch: &Node, field: &str, merges_lists: bool) {
             let mut untouched = std::mem::take(node.make_list());
             for item in items {
                 let index = untouched.iter().position(|old| old.text(key) == item.text(key));
-                let mut own =
-                    index.map_or_else(|| Node::empty_map(&item.place), |index| untouched.remove(index));
-                merge(&mut own, item, "", merges_lists);
+                let mut patched =
+                    index.map_or_else(|| Node::empty_map(&item.location), |index| untouched.remove(index));
+                merge(&mut patched, item, "", merges_lists);
                 if !deletes(item) {
-                    node.make_list().push(own);
+                    node.make_list().push(patched);
                 }
             }
             node.make_list().append(&mut untouched);
@@ -145,14 +145,14 @@ fn operate(object: &mut Node, operation: &Node) -> Option<()> {
             if key == "-" { items.len() } else { key.parse().ok().filter(|index| *index <= items.len())? };
         items.insert(index, value);
     } else {
-        *parent.entry(&key, &operation.place) = value;
+        *parent.entry(&key, &operation.location) = value;
     }
     Some(())
 }
 
 fn size(node: &Node, depth: usize) -> Option<usize> {
-    let own = (depth <= DEPTH_MAX).then(|| 1 + node.as_text().map_or(0, |text| text.len() / 1024))?;
-    node.children().try_fold(own, |sum, child| Some(sum + size(child, depth + 1)?))
+    let weight = (depth <= DEPTH_MAX).then(|| 1 + node.as_text().map_or(0, |text| text.len() / 1024))?;
+    node.children().try_fold(weight, |sum, child| Some(sum + size(child, depth + 1)?))
 }
 
 fn remove(object: &mut Node, pointer: &str) -> Option<Node> {

@@ -1,15 +1,15 @@
 //! Tells whether a Git URL names the repository of the user's files. Another one may have the same paths.
 
 use super::bundle::clause;
-use super::files::{self, Files};
-use crate::Placed;
+use super::files::{self, ReleaseFiles};
+use crate::Located;
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
 use std::collections::BTreeMap;
 use std::path::Path;
 
 /// Why `found` may not be what this URL has under `path`.
-pub fn doubt(url: &Node, path: &str, found: &Path, files: &Files) -> Option<Placed<String>> {
+pub fn uncertainty_of(url: &Node, path: &str, found: &Path, files: &ReleaseFiles) -> Option<Located<String>> {
     let named = name(url.as_text()?)?;
     let root = found.ancestors().find(|root| normalised(&root.join(path.trim_matches('/'))) == found)?;
     let mut known = files.repository_names.borrow_mut();
@@ -17,7 +17,7 @@ pub fn doubt(url: &Node, path: &str, found: &Path, files: &Files) -> Option<Plac
         remotes(root).or_else(|| of_flux(root, files)).or_else(|| most_fitting(root, files))
     });
     let cause = "names a repository that may not be the one with these files";
-    if names.as_ref()?.contains(&named) { None } else { Some(clause(&url.place, cause)) }
+    if names.as_ref()?.contains(&named) { None } else { Some(clause(&url.location, cause)) }
 }
 
 /// Mirrors and forks differ in the rest of the URL.
@@ -36,7 +36,7 @@ fn remotes(root: &Path) -> Option<Vec<String>> {
 }
 
 /// `flux bootstrap` commits the source `flux-system` to the repository that it names.
-fn of_flux(root: &Path, files: &Files) -> Option<Vec<String>> {
+fn of_flux(root: &Path, files: &ReleaseFiles) -> Option<Vec<String>> {
     let written = files.below(root).iter().filter(|file| file.name == "gotk-sync.yaml");
     let sources =
         written.flat_map(|file| file.documents()).filter(|source| files::name(source) == "flux-system");
@@ -45,7 +45,7 @@ fn of_flux(root: &Path, files: &Files) -> Option<Vec<String>> {
 }
 
 /// The repository of which the Applications name more paths that are here than of any other.
-fn most_fitting(root: &Path, files: &Files) -> Option<Vec<String>> {
+fn most_fitting(root: &Path, files: &ReleaseFiles) -> Option<Vec<String>> {
     let is_here = |path: &str| !matches!(path, "." | "./") && !files.below(&root.join(path)).is_empty();
     let applying = files.below(root).iter().filter(|file| file.matters && file.has("repoURL"));
     let mut counts = BTreeMap::<String, usize>::new();

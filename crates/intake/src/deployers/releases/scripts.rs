@@ -1,12 +1,12 @@
 //! Finds `helm install` and `helm upgrade` in scripts, makefiles and the jobs of a pipeline.
 
 use super::bundle::{Bundle, Chart, Install, Layer, Origin, clause};
-use super::files::{File, Files, mentions_server};
+use super::files::{File, ReleaseFiles, mentions_server};
 use super::flux::helm_get;
 use crate::go_template::{ELLIPSIS, split};
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
-use crate::{Place, Placed};
+use crate::{Located, SourceLocation};
 use regex_lite::{Captures, Regex};
 use std::collections::HashMap;
 use std::path::PathBuf;
@@ -36,7 +36,7 @@ pub fn is_script(file: &File) -> bool {
         && !["acceptance", "e2e", "tests"].iter().any(|name| file.folder().ends_with(name))
 }
 
-pub fn installs(file: &File, files: &Files) -> Bundle {
+pub fn installs(file: &File, files: &ReleaseFiles) -> Bundle {
     let mut script =
         Script { file, files, variables: HashMap::new(), repositories: HashMap::new(), folder: None };
     let mut bundle = Bundle::default();
@@ -59,7 +59,7 @@ pub fn installs(file: &File, files: &Files) -> Bundle {
                 words.take_while(|word| !word.starts_with(['#', '>', '<']) && !word.starts_with("2>"));
             let words: Vec<_> = words.map(|word| word.replace(['"', '\''], "")).collect();
             let words: Vec<_> = words.iter().map(String::as_str).collect();
-            bundle.installs.extend(script.command(&words, &file.source.place(number)));
+            bundle.installs.extend(script.command(&words, &file.source.location(number)));
         }
     }
     bundle
@@ -67,7 +67,7 @@ pub fn installs(file: &File, files: &Files) -> Bundle {
 
 struct Script<'f> {
     file: &'f File<'f>,
-    files: &'f Files<'f>,
+    files: &'f ReleaseFiles<'f>,
     variables: HashMap<String, String>,
     repositories: HashMap<String, String>,
     /// Where it has changed to.
@@ -108,7 +108,7 @@ impl Script<'_> {
         paths.find(|path| !self.files.below(path).is_empty() || !self.files.matching(path).is_empty())
     }
 
-    fn command(&mut self, words: &[&str], place: &Place) -> Option<Install> {
+    fn command(&mut self, words: &[&str], location: &SourceLocation) -> Option<Install> {
         if let [.., "cd" | "pushd" | "working-directory:", folder] = words {
             self.folder = self.path(folder);
         }
@@ -131,9 +131,9 @@ impl Script<'_> {
         match arguments[..] {
             ["repo", "add", alias, url, ..] => self.repositories.insert(alias.into(), url.into()).and(None),
             ["install" | "upgrade", name, chart, ref more @ ..] => {
-                let mut install = self.install(name, chart, &options, place)?;
+                let mut install = self.install(name, chart, &options, location)?;
                 if !more.is_empty() {
-                    install.origin.gap(place, "gives Helm arguments that are not known");
+                    install.origin.gap(location, "gives Helm arguments that are not known");
                 }
                 Some(install)
             }
@@ -141,26 +141,33 @@ impl Script<'_> {
         }
     }
 
-    fn install(&self, name: &str, chart: &str, options: &[(&str, &str)], place: &Place) -> Option<Install> {
+    fn install(
+        &self,
+        name: &str,
+        chart: &str,
+        options: &[(&str, &str)],
+        location: &SourceLocation,
+    ) -> Option<Install> {
         let option = |wanted| options.iter().rfind(|(option, _)| *option == wanted).map(|(_, value)| *value);
         let mut layers = Vec::new();
         let mut settings = Vec::new();
-        let mut origin = Origin::at(place);
+        let mut origin = Origin::at(location);
         for (option, value) in options {
             let parts = split(value, |c| c == ',').into_iter();
             match *option {
                 "--dry-run" => return None,
                 "-f" | "--values" => {
-                    layers.extend(parts.map(|path| Layer::file(self.path(path).unwrap_or_default(), place)));
+                    layers
+                        .extend(parts.map(|path| Layer::file(self.path(path).unwrap_or_default(), location)));
                 }
                 "--set" | "--set-string" => settings.extend(parts.map(|part| match part.split_once('=') {
                     Some((key, value)) if !key.contains('$') => {
-                        Layer::Set(key.into(), Node::from_text(value, place))
+                        Layer::Set(key.into(), Node::from_text(value, location))
                     }
-                    _ => Layer::Hidden(clause(place, "sets a value whose key is not known")),
+                    _ => Layer::Hidden(clause(location, "sets a value whose key is not known")),
                 })),
                 _ if is_in(NOT_EVALUATED, option) => {
-                    origin.gap(place, &format!("uses `{option}`, which is not evaluated"))
+                    origin.gap(location, &format!("uses `{option}`, which is not evaluated"))
                 }
                 _ => {}
             }
@@ -172,7 +179,7 @@ impl Script<'_> {
         let added = self.repositories.get(chart.split('/').next()?).map(String::as_str);
         let repository = option("--repo").or(added);
         let version =
-            option("--version").map(|version| Placed { value: version.into(), place: place.clone() });
+            option("--version").map(|version| Located { value: version.into(), location: location.clone() });
         let is_local =
             |folder: &PathBuf| repository.is_none() && self.files.get(&folder.join("Chart.yaml")).is_some();
         let chart = self

@@ -1,10 +1,10 @@
 //! A set of servers that was found, before its facts are read.
 
 use super::bundle::Origin;
-use super::files::{self, Files};
+use super::files::{self, ReleaseFiles};
 use crate::location::words;
 use crate::yaml_tree::Node;
-use crate::{Fact, Placed};
+use crate::{Fact, Located};
 use vaultquake_model::Product;
 
 #[derive(Clone)]
@@ -35,7 +35,7 @@ pub struct Release {
     pub version: Fact<String>,
     pub values: Node,
     /// Why some values are not seen.
-    pub hidden: Option<Placed<String>>,
+    pub hidden: Option<Located<String>>,
     /// Whether a reference shows the chart's repository. Otherwise the keys of the values show the chart.
     pub is_identified: bool,
     /// Values that seem to lie under these, by the names of the files.
@@ -53,8 +53,8 @@ impl HelmServer {
     }
 
     /// A name for the file with its rendered objects that tells whose they are.
-    pub fn output_name(&self, files: &Files) -> String {
-        let names = files.names(&self.origin.place.file);
+    pub fn output_name(&self, files: &ReleaseFiles) -> String {
+        let names = files.names(&self.origin.location.file);
         let parts = names.iter().take(3).rev().chain(&self.environment).flat_map(|name| words(name));
         let telling = parts.filter(|word| !["values", "kustomization", "chart"].contains(&word.as_str()));
         telling.fold("rendered".to_owned(), |name, word| name + "-" + &word) + ".yaml"

@@ -51,7 +51,7 @@ fn deployed(files: &[(&str, &str)]) -> Vec<Deployed> {
 /// The environment or the file of each deployment, and its nodes if they were read.
 fn nodes(files: &[(&str, &str)]) -> String {
     let summary = |one: &Deployed| {
-        let name = one.environment.clone().unwrap_or(one.place.file.display().to_string());
+        let name = one.environment.clone().unwrap_or(one.location.file.display().to_string());
         format!("{name} {}", one.facts.nodes.known().map_or("?".into(), u8::to_string))
     };
     deployed(files).iter().map(summary).collect::<Vec<_>>().join(", ")
@@ -183,7 +183,8 @@ fn another_chart_is_unread_until_its_output_is_given() {
     let app = application("source: { repoURL: 'https://charts.example.com', chart: vault }");
     let found = deployed(&[("app.yaml", &app)]).remove(0);
     assert!(
-        found.facts.nodes == Fact::Unknown && found.unread[0].why.contains("`argocd app manifests safe > ")
+        found.facts.nodes == Fact::Unknown
+            && found.unread[0].reason.contains("`argocd app manifests safe > ")
     );
     let output = format!("---\n# Source: a\n{SERVERS}---\n{SETTINGS}");
     assert_eq!(nodes(&[("app.yaml", &app), ("rendered.yaml", &output)]), "app.yaml 3");
@@ -268,7 +269,7 @@ fn overlays_change_their_base() {
         let found = overlay(text);
         assert_eq!(found.facts.nodes.known().copied(), expected, "{text}");
         let has_command =
-            found.unread.iter().any(|file| file.why.contains("kustomize build --enable-helm prod"));
+            found.unread.iter().any(|file| file.reason.contains("kustomize build --enable-helm prod"));
         assert_eq!(has_command, expected.is_none(), "{text}");
     }
     let found = overlay(
@@ -394,7 +395,7 @@ fn the_output_of_the_advised_command_replaces_only_its_own_source() {
     let release =
         RELEASE.replace("{ name: vault }", "{ name: safe }") + "  valuesFrom: [{ kind: Secret, name: a }]";
     let mut files = vec![("east/r.yaml", &*release), ("west/r.yaml", &release), ("repo.yaml", REPOSITORY)];
-    assert!(deployed(&files)[1].unread[0].why.contains("`helm get manifest safe > rendered-west-r.yaml`"));
+    assert!(deployed(&files)[1].unread[0].reason.contains("`helm get manifest safe > rendered-west-r.yaml`"));
     let output = format!("---\n# Source: a\n{SERVERS}---\n{SETTINGS}");
     files.push(("rendered-west-r.yaml", &output));
     assert_eq!(nodes(&files), "east/r.yaml ?, west/r.yaml 3");
@@ -405,7 +406,7 @@ fn templates_say_where_they_were_not_evaluated() {
     let source = |text| Source::whole("a".into(), text);
     let context = Node::from_json(
         &serde_json::json!({ "Values": { "a": false, "b": { "c": 1 } } }),
-        &source("").place(1),
+        &source("").location(1),
     );
     for (template, expected, gap) in [
         ("{{ if .Values.a }}x\n{{ else if not .Values.z }}y{{ else }}z{{ end }}", "\ny", None),
@@ -428,7 +429,7 @@ proptest! {
     #[test]
     fn no_text_panics(text in r#"(\{\{|\}\}|if |else|end|\$\{|\(|\)|\||é|"|\\|\n|=|/|\*| -f |\.a| ){0,16}"#) {
         let source = Source::whole("a".into(), &text);
-        let rendered = go_template::render(&source, &Node::empty_map(&source.place(1))).source.text;
+        let rendered = go_template::render(&source, &Node::empty_map(&source.location(1))).source.text;
         prop_assert_eq!(rendered.matches('\n').count(), text.matches('\n').count());
         deployed(&[
             ("a.sh", &format!("helm install vault h/vault {text}")),
@@ -445,8 +446,8 @@ fn another_repository_may_have_the_same_path() {
     let root = of("https://example.com/team/ours", "apps");
     for (url, is_read) in [("git@example.com:team/ours.git", true), ("https://example.com/team/other", false)]
     {
-        let own = of(url, "vault");
-        let files = [("root.yaml", &*root), ("apps/a.yaml", &own), ("vault/a.yaml", SERVERS)];
+        let matched = of(url, "vault");
+        let files = [("root.yaml", &*root), ("apps/a.yaml", &matched), ("vault/a.yaml", SERVERS)];
         assert_eq!(deployed(&files)[0].facts.nodes.is_known(), is_read, "{url}");
     }
 }
@@ -459,7 +460,7 @@ fn a_budget_that_is_not_listed_leaves_its_risk_open() {
                   spec: { maxUnavailable: 1, selector: { matchLabels: { app: safe } } }";
     for (list, is_open) in [("resources: [a.yaml]", true), ("resources: [a.yaml, b.yaml]", false)] {
         let found = deployed(&[("kustomization.yaml", list), ("a.yaml", &servers), ("b.yaml", budget)]);
-        assert_eq!(found[0].unread.iter().any(|file| file.why.contains("no-budget")), is_open);
+        assert_eq!(found[0].unread.iter().any(|file| file.reason.contains("no-budget")), is_open);
     }
 }
 
@@ -470,7 +471,7 @@ fn a_binding_moves_with_its_account() {
                    kind: RoleBinding\nsubjects: [{ kind: ServiceAccount, name: a, namespace: old }]";
     let mut bundle = bundle::Bundle::of_text(&source(objects)).unwrap();
     let spec = &files::documents(&source("namespace: new")).unwrap()[0];
-    transform::apply(spec, "".as_ref(), &Files::of(&Tree::from_iter([source("")])), &mut bundle);
+    transform::apply(spec, "".as_ref(), &ReleaseFiles::of(&Tree::from_iter([source("")])), &mut bundle);
     assert_eq!(bundle.objects[1].node.list("subjects")[0].text("namespace"), Some("new"));
 }
 

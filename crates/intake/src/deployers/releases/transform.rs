@@ -1,7 +1,7 @@
 //! What a kustomization does to its resources. Flux and Argo CD have the same fields.
 
 use super::bundle::{Bundle, Install, Object};
-use super::files::{self, Files, names_server};
+use super::files::{self, ReleaseFiles, names_server};
 use super::patch;
 use crate::kubernetes;
 use crate::yaml_tree::{Node, Value};
@@ -20,14 +20,14 @@ const REFERENCES: [(&str, &str); 4] = [
 ];
 
 /// In the order of Kustomize.
-pub fn apply(spec: &Node, folder: &Path, files: &Files, bundle: &mut Bundle) {
+pub fn apply(spec: &Node, folder: &Path, files: &ReleaseFiles, bundle: &mut Bundle) {
     for entry in spec.list("patchesStrategicMerge").iter().chain(spec.list("patches")) {
         apply_patch(entry, folder, files, bundle);
     }
     if let Some(namespace) = spec.text("namespace").or(spec.text("targetNamespace")) {
         move_subjects(&mut bundle.objects, namespace);
         for object in &mut bundle.objects {
-            object.node.set("metadata.namespace", Node::from_text(namespace, &spec.place));
+            object.node.set("metadata.namespace", Node::from_text(namespace, &spec.location));
         }
         bundle.installs.iter_mut().for_each(|install| install.namespace = Some(namespace.to_owned()));
     }
@@ -43,28 +43,28 @@ pub fn apply(spec: &Node, folder: &Path, files: &Files, bundle: &mut Bundle) {
         for object in bundle.objects.iter_mut().filter(is_scaled) {
             entry.get("count").into_iter().for_each(|count| object.node.set("spec.replicas", count.clone()));
         }
-        doubt_installs(entry, &mut bundle.installs);
+        mark_installs_uncertain(entry, &mut bundle.installs);
     }
     for entry in spec.list("images") {
         bundle.objects.iter_mut().for_each(|object| set_image(&mut object.node, entry));
-        if names_server(&entry.words()) {
-            doubt_installs(&Node::empty_map(&entry.place), &mut bundle.installs);
+        if names_server(&entry.plain_text()) {
+            mark_installs_uncertain(&Node::empty_map(&entry.location), &mut bundle.installs);
         }
     }
     for entry in spec.list("replacements") {
         let replacement = entry.text("path").map_or(Some(entry), |path| files.document(&folder.join(path)));
-        let Some(replacement) = replacement else { return bundle.gap(&entry.place, NOT_GIVEN) };
+        let Some(replacement) = replacement else { return bundle.gap(&entry.location, NOT_GIVEN) };
         let targets = replacement.items().iter().chain([replacement]).flat_map(|one| one.list("targets"));
-        targets.for_each(|target| doubt_replaced(target, bundle));
+        targets.for_each(|target| mark_replaced_uncertain(target, bundle));
     }
     if let Some(transformer) = spec.list("transformers").first() {
-        bundle.gap(&transformer.place, "names a transformer, which is not evaluated");
+        bundle.gap(&transformer.location, "names a transformer, which is not evaluated");
     }
 }
 
 pub const NOT_GIVEN: &str = "refers to something that is not among the files";
 
-fn apply_patch(entry: &Node, folder: &Path, files: &Files, bundle: &mut Bundle) {
+fn apply_patch(entry: &Node, folder: &Path, files: &ReleaseFiles, bundle: &mut Bundle) {
     let inline = entry.get("patch").unwrap_or(entry);
     let path = entry.text("path").or(entry.as_text().filter(|text| !text.contains('\n')));
     let file = path.and_then(|path| files.get(&folder.join(path)));
@@ -77,10 +77,12 @@ fn apply_patch(entry: &Node, folder: &Path, files: &Files, bundle: &mut Bundle) 
         (None, Some(source)) => files::documents(source).ok(),
         (None, None) => Some(vec![inline.clone()]),
     };
-    let Some(patches) = patches else { return bundle.gap(&entry.place, "has a patch that cannot be read") };
+    let Some(patches) = patches else {
+        return bundle.gap(&entry.location, "has a patch that cannot be read");
+    };
     for patch in &patches {
         let mut identity = patch.get("metadata").unwrap_or(patch).clone();
-        identity.set("kind", Node::from_text(files::kind(patch), &patch.place));
+        identity.set("kind", Node::from_text(files::kind(patch), &patch.location));
         let target = entry.get("target").unwrap_or(&identity);
         if !patch_objects(patch, target, &mut bundle.objects) {
             keep_without_base(patch, bundle);
@@ -88,7 +90,7 @@ fn apply_patch(entry: &Node, folder: &Path, files: &Files, bundle: &mut Bundle) 
             continue;
         }
         if changes_more_than_annotations(patch) {
-            doubt_installs(target, &mut bundle.installs);
+            mark_installs_uncertain(target, &mut bundle.installs);
         }
     }
 }
@@ -98,7 +100,7 @@ fn patch_objects(patch: &Node, target: &Node, objects: &mut Vec<Object>) -> bool
     let is_exact = |object: &Object| patch::selects(target, object) && patch::is_in_namespace(target, object);
     let has_exact = objects.iter().any(is_exact);
     // A patch without a target must find its object, whose namespace a base may have changed.
-    let is_loose = !has_exact && target.place == patch.place_of("metadata");
+    let is_loose = !has_exact && target.location == patch.location_of("metadata");
     let mut is_applied = false;
     objects.retain_mut(|object| {
         if !patch::selects(target, object) {
@@ -106,14 +108,14 @@ fn patch_objects(patch: &Node, target: &Node, objects: &mut Vec<Object>) -> bool
         }
         if !is_loose && !is_exact(object) {
             if !has_exact && target.text("name").is_some() {
-                object.origin.gap(&target.place, "patches an object of this name in another namespace");
+                object.origin.gap(&target.location, "patches an object of this name in another namespace");
             }
             return true;
         }
         is_applied = true;
-        object.origin.files.push(patch.place.file.clone());
+        object.origin.files.push(patch.location.file.clone());
         if patch::apply(object, patch).is_none() {
-            object.origin.gap(&patch.place, "has a patch that does not fit its target");
+            object.origin.gap(&patch.location, "has a patch that does not fit its target");
         }
         !patch::deletes(patch)
     });
@@ -126,7 +128,7 @@ fn keep_without_base(patch: &Node, bundle: &mut Bundle) {
         || bundle.objects.iter().any(|object| object.kind() == files::kind(patch));
     if !has_base && (kubernetes::is_server(patch) || patch.at("spec.values.server").is_some()) {
         let mut object = Object::new(patch.clone());
-        object.origin.gap(&patch.place, "patches an object that is not among the files");
+        object.origin.gap(&patch.location, "patches an object that is not among the files");
         bundle.objects.push(object);
     }
 }
@@ -140,17 +142,17 @@ fn changes_more_than_annotations(patch: &Node) -> bool {
 }
 
 /// Charts are not rendered, so a change of their objects cannot be followed.
-fn doubt_installs(target: &Node, installs: &mut [Install]) {
+fn mark_installs_uncertain(target: &Node, installs: &mut [Install]) {
     let name = target.text("name").unwrap_or("*");
     if !name.contains("injector") && CHART_KINDS.iter().any(|kind| patch::allows(target, "kind", kind)) {
         let is_open = name.contains(['*', '+']) || files::mentions_server(name);
         for install in installs.iter_mut().filter(|install| is_open || name.contains(&install.name)) {
-            install.origin.gap(&target.place, "changes the objects of the chart after they are rendered");
+            install.origin.gap(&target.location, "changes the objects of the chart after they are rendered");
         }
     }
 }
 
-fn doubt_replaced(target: &Node, bundle: &mut Bundle) {
+fn mark_replaced_uncertain(target: &Node, bundle: &mut Bundle) {
     let is_harmless = |path: &Node| ["host", "annotations"].iter().any(|word| path.mentions(word));
     if target.list("fieldPaths").iter().all(is_harmless) {
         return;
@@ -159,9 +161,9 @@ fn doubt_replaced(target: &Node, bundle: &mut Bundle) {
         return;
     };
     for object in bundle.objects.iter_mut().filter(|object| patch::selects(select, object)) {
-        object.origin.gap(&target.place, "has a replacement, which is not evaluated");
+        object.origin.gap(&target.location, "has a replacement, which is not evaluated");
     }
-    doubt_installs(select, &mut bundle.installs);
+    mark_installs_uncertain(select, &mut bundle.installs);
 }
 
 /// Bindings follow the service accounts that move to a namespace.
@@ -169,13 +171,13 @@ fn move_subjects(objects: &mut [Object], namespace: &str) {
     let accounts: Vec<_> =
         objects.iter().filter(|object| object.kind() == "ServiceAccount").cloned().collect();
     for binding in objects.iter_mut().filter(|object| object.kind().ends_with("RoleBinding")) {
-        for subject in binding.node.entry("subjects", &binding.origin.place).make_list() {
+        for subject in binding.node.entry("subjects", &binding.origin.location).make_list() {
             let name = subject.text("name").unwrap_or_default();
             if accounts
                 .iter()
                 .any(|account| account.is(files::kind(subject), name, subject.text("namespace")))
             {
-                subject.set("namespace", Node::from_text(namespace, &subject.place));
+                subject.set("namespace", Node::from_text(namespace, &subject.location));
             }
         }
     }
@@ -189,9 +191,10 @@ fn rename(spec: &Node, objects: &mut [Object]) {
     let known: Vec<_> = objects.iter().map(|object| format!("{}/{}", object.kind(), object.name())).collect();
     for object in objects.iter_mut().filter(|object| object.kind() != "Namespace") {
         let former = object.name().to_owned();
-        object
-            .node
-            .set("metadata.name", Node::from_text(format!("{prefix}{former}{suffix}"), &object.node.place));
+        object.node.set(
+            "metadata.name",
+            Node::from_text(format!("{prefix}{former}{suffix}"), &object.node.location),
+        );
         object.former_names.push(former);
         // Kustomize does not know the references of custom resources.
         let group = object.node.text("apiVersion").unwrap_or_default();
@@ -203,7 +206,7 @@ fn rename(spec: &Node, objects: &mut [Object]) {
             if let Some(((kind, _), name)) = kind.zip(node.as_text().or(node.text("name")))
                 && known.contains(&format!("{kind}/{name}"))
             {
-                let renamed = Node::from_text(format!("{prefix}{name}{suffix}"), &node.place);
+                let renamed = Node::from_text(format!("{prefix}{name}{suffix}"), &node.location);
                 if node.as_text().is_some() { *node = renamed } else { node.set("name", renamed) }
             }
         });
@@ -212,7 +215,7 @@ fn rename(spec: &Node, objects: &mut [Object]) {
 
 fn label(spec: &Node, object: &mut Object) {
     let add = |node: &mut Node, path: &str, pairs: &Node| {
-        path.split('.').fold(node, |node, key| node.entry(key, &pairs.place)).merge(pairs.clone());
+        path.split('.').fold(node, |node, key| node.entry(key, &pairs.location)).merge(pairs.clone());
     };
     let is_workload = matches!(object.kind(), "StatefulSet" | "Deployment" | "DaemonSet");
     for entry in spec.list("labels").iter().chain([spec]) {
@@ -258,7 +261,7 @@ fn set_image(object: &mut Node, entry: &Node) {
         };
         for container in containers {
             if let Some(image) = container.text("image").and_then(|image| changed_image(image, entry)) {
-                container.set("image", Node::from_text(image, &entry.place));
+                container.set("image", Node::from_text(image, &entry.location));
             }
         }
     });

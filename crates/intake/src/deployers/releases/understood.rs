@@ -1,7 +1,7 @@
 //! The files of Kubernetes and Helm that are at most about a client of the server.
 
-use super::files::{File, Files};
-use super::follow::Found;
+use super::files::{File, ReleaseFiles};
+use super::follow::FoundReleases;
 use crate::deployed::Deployed;
 use std::collections::HashSet;
 use std::path::PathBuf;
@@ -10,7 +10,7 @@ use std::path::PathBuf;
 const TELLING: &str = "raft snapshot,raft/snapshot,vault-backup,backup-vault,unseal,audit enable,sys/audit,\
                        auto_auth,sys/health,velero.io/v,LOCAL_CONFIG, raft:, standalone:";
 
-pub fn paths(all: &[Deployed], found: &Found, files: &Files) -> Vec<PathBuf> {
+pub fn paths(all: &[Deployed], found: &FoundReleases, files: &ReleaseFiles) -> Vec<PathBuf> {
     let taken: HashSet<_> = all.iter().flat_map(|one| &one.files).map(|file| &file.path).collect();
     let are_configured = all.iter().all(|one| !one.configurations.is_empty());
     let is_understood = |file: &&File| {

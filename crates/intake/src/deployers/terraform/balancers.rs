@@ -1,9 +1,9 @@
 //! Follows the references between machines and the balancers in front of them.
 
 use super::checks::{Backend, backends};
-use super::doubts::doubted;
+use super::uncertainties::doubted;
 use crate::address::Address;
-use crate::terraform::{Doubt, Resource, Stack, Value};
+use crate::terraform::{Resource, Stack, Uncertainty, Value};
 use crate::{Fact, HealthCheck, Route};
 use std::collections::BTreeMap;
 
@@ -38,7 +38,7 @@ const CLUSTER_PORT: u16 = 8201;
 #[derive(Clone)]
 struct Link<'s> {
     to: &'s Resource,
-    doubt: Doubt,
+    uncertainty: Uncertainty,
 }
 
 /// The links of each address, in both directions.
@@ -52,11 +52,14 @@ impl<'s> Links<'s> {
         let mut of_address = BTreeMap::<&str, Vec<Link>>::new();
         for from in &stack.resources {
             for (value, kind) in from.values.parts().into_iter().flat_map(linking_arguments) {
-                let doubt = value.doubt.clone().or_else(|| from.doubt());
+                let uncertainty = value.uncertainty.clone().or_else(|| from.uncertainty());
                 for to in stack.named_by(&value, kind) {
-                    let doubt = doubt.clone().or_else(|| other_port(from, to));
+                    let uncertainty = uncertainty.clone().or_else(|| other_port(from, to));
                     for [from, to] in [[from, to], [to, from]] {
-                        of_address.entry(&from.address).or_default().push(Link { to, doubt: doubt.clone() });
+                        of_address
+                            .entry(&from.address)
+                            .or_default()
+                            .push(Link { to, uncertainty: uncertainty.clone() });
                     }
                 }
             }
@@ -66,7 +69,7 @@ impl<'s> Links<'s> {
 
     /// The balancers in front of a machine or a group, by their addresses.
     fn balancers(&self, machine: &'s Resource) -> BTreeMap<&'s str, Link<'s>> {
-        let mut reached = vec![Link { to: machine, doubt: None }];
+        let mut reached = vec![Link { to: machine, uncertainty: None }];
         for kind in BETWEEN {
             let mut next = self.neighbours(&reached);
             next.retain(|_, link| link.to.kind.ends_with(kind));
@@ -80,8 +83,11 @@ impl<'s> Links<'s> {
     fn neighbours(&self, reached: &[Link<'s>]) -> BTreeMap<&'s str, Link<'s>> {
         let mut found = BTreeMap::new();
         for from in reached {
-            for Link { to, doubt } in self.of_address.get(&*from.to.address).into_iter().flatten() {
-                found.insert(&*to.address, Link { to, doubt: from.doubt.clone().or(doubt.clone()) });
+            for Link { to, uncertainty } in self.of_address.get(&*from.to.address).into_iter().flatten() {
+                found.insert(
+                    &*to.address,
+                    Link { to, uncertainty: from.uncertainty.clone().or(uncertainty.clone()) },
+                );
             }
         }
         found
@@ -105,12 +111,14 @@ impl<'s> Links<'s> {
         let mut found = Vec::new();
         for (address, link) in of_each.iter().flatten().collect::<BTreeMap<_, _>>() {
             let is_partial = !of_each.iter().all(|balancers| balancers.contains_key(address));
-            let doubt = is_partial
+            let uncertainty = is_partial
                 .then(|| "only some of the nodes are behind it".into())
-                .or(link.doubt.clone())
+                .or(link.uncertainty.clone())
                 .or_else(|| unused(link.to, self.stack));
-            let own = backends(link.to, self.stack).into_iter();
-            found.extend(own.map(|backend| Backend { route: doubted(backend.route, &doubt), ..backend }));
+            let reached = backends(link.to, self.stack).into_iter();
+            found.extend(
+                reached.map(|backend| Backend { route: doubted(backend.route, &uncertainty), ..backend }),
+            );
         }
         found
     }
@@ -124,7 +132,7 @@ fn linking_arguments(block: &Value) -> Vec<(Value, &'static str)> {
     set.flat_map(|(name, kind)| block.all(name).into_iter().map(move |value| (value, kind))).collect()
 }
 
-fn other_port(attachment: &Resource, pool: &Resource) -> Doubt {
+fn other_port(attachment: &Resource, pool: &Resource) -> Uncertainty {
     if attachment.values.get("port")?.text() != pool.values.get("port")?.text() {
         Some("the machines are attached with another port".into())
     } else {
@@ -133,18 +141,18 @@ fn other_port(attachment: &Resource, pool: &Resource) -> Doubt {
 }
 
 /// Why the pool may get no requests.
-fn unused(pool: &Resource, stack: &Stack) -> Doubt {
+fn unused(pool: &Resource, stack: &Stack) -> Uncertainty {
     let is_among =
         |resource: &Resource, kinds: &[&str]| kinds.iter().any(|kind| resource.kind.ends_with(kind));
     if !is_among(pool, &POOLS) {
         return None;
     }
     let listeners = stack.resources.iter().filter(|resource| is_among(resource, &LISTENERS));
-    let doubts = listeners.filter_map(|listener| {
+    let uncertainties = listeners.filter_map(|listener| {
         let reference = listener.values.parts().into_iter().find(|part| pool.is_named_by(part))?;
-        Some(listener.doubt().or(reference.doubt.clone()))
+        Some(listener.uncertainty().or(reference.uncertainty.clone()))
     });
-    doubts.min().unwrap_or_else(|| Some("no listener among your files sends requests there".into()))
+    uncertainties.min().unwrap_or_else(|| Some("no listener among your files sends requests there".into()))
 }
 
 /// A balancer that looks like that of servers, although no reference says so.

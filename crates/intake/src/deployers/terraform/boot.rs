@@ -1,12 +1,12 @@
 //! What a machine is given when it boots: user data, the parts of cloud-init, and what provisioners copy and
 //! run.
 
-use super::doubts::{doubt_all, leave_unread};
+use super::uncertainties::{leave_unread, mark_all_uncertain};
 use crate::deployed::Deployed;
 use crate::deployers::hosts;
 use crate::server::ServerText;
 use crate::terraform::{Stack, Value};
-use crate::{FileRole, Place};
+use crate::{FileRole, SourceLocation};
 
 const USER_DATA: &str = "user_data user_data_base64 custom_data os_profile.custom_data cloud_init \
                          metadata_startup_script metadata.startup-script metadata.user-data \
@@ -45,8 +45,9 @@ fn parts(data: Value) -> Vec<Value> {
         return vec![data];
     };
     let separator = format!("\n--{}", boundary.trim_matches('"'));
-    let body =
-        |part: &str| Some(Value::from(part.split_once("\n\n")?.1).within(&data).doubted(&data.any_doubt()));
+    let body = |part: &str| {
+        Some(Value::from(part.split_once("\n\n")?.1).within(&data).doubted(&data.any_uncertainty()))
+    };
     text.replace("\r\n", "\n").split(&separator).skip(1).filter_map(body).collect()
 }
 
@@ -62,30 +63,30 @@ fn provisioned(provisioner: &Value) -> Option<Value> {
             .map(|line| line.written() + "\n")
             .collect(),
     };
-    let doubt = provisioner.doubt_at("content").or_else(|| provisioner.doubt_at("inline"));
+    let uncertainty = provisioner.uncertainty_at("content").or_else(|| provisioner.uncertainty_at("inline"));
     let counts = !script.is_empty() && provisioner.get("when").is_none();
-    if counts { Some(Value::from(script).within(provisioner).doubted(&doubt)) } else { None }
+    if counts { Some(Value::from(script).within(provisioner).doubted(&uncertainty)) } else { None }
 }
 
-pub fn follow(scripts: &[Value], place: &Place, deployed: &mut Deployed) {
+pub fn follow(scripts: &[Value], location: &SourceLocation, deployed: &mut Deployed) {
     let mut certain = deployed.clone();
     for script in scripts {
-        match script.source(place) {
+        match script.source(location) {
             Some(source) if !script.is_unknown() => {
                 hosts::follow(&source, deployed);
                 deployed.take(&source.file, FileRole::BootScript);
             }
-            _ => leave_unread(deployed, place, "the boot script of the resource"),
+            _ => leave_unread(deployed, location, "the boot script of the resource"),
         }
     }
     if scripts.iter().any(Value::is_unknown) {
-        doubt_all(deployed, "a part of the boot script cannot be evaluated");
-    } else if let Some(reason) = scripts.iter().find_map(Value::any_doubt) {
+        mark_all_uncertain(deployed, "a part of the boot script cannot be evaluated");
+    } else if let Some(reason) = scripts.iter().find_map(Value::any_uncertainty) {
         // Through the variables of the shell, one value can change anything. A second reading, with gaps for
         // the doubtful values, shows what does not depend on them.
-        doubt_all(deployed, &reason);
+        mark_all_uncertain(deployed, &reason);
         if let Some(scripts) = scripts.iter().map(Value::without_guesses).collect::<Option<Vec<_>>>() {
-            follow(&scripts, place, &mut certain);
+            follow(&scripts, location, &mut certain);
             confirm(deployed, certain);
         }
     }
@@ -111,10 +112,10 @@ fn confirm(guessed: &mut Deployed, certain: Deployed) {
     for file in &mut notes.destinations {
         let mut others = certain.operations.notes.destinations.iter();
         let same = others.find(|other| other.fingerprint == file.fingerprint && other.path == file.path);
-        file.doubt = same.map_or(file.doubt, |same| same.doubt);
+        file.uncertainty = same.map_or(file.uncertainty, |same| same.uncertainty);
     }
     if certain.operations.audit_devices == guessed.operations.audit_devices {
-        notes.audit_doubt = certain.operations.notes.audit_doubt;
+        notes.audit_uncertainty = certain.operations.notes.audit_uncertainty;
     }
 }
 

@@ -1,9 +1,9 @@
 //! The health checks of the balancers of AWS, Azure and Google Cloud, with the defaults of providers and
 //! clouds.
 
-use super::doubts::doubted;
-use crate::terraform::{Doubt, Resource, Stack, Value};
-use crate::{CheckProtocol, Fact, HealthCheck, Place, Route};
+use super::uncertainties::doubted;
+use crate::terraform::{Resource, Stack, Uncertainty, Value};
+use crate::{CheckProtocol, Fact, HealthCheck, Route, SourceLocation};
 use std::ops::RangeInclusive;
 use std::str::FromStr;
 use vaultquake_model::Span;
@@ -65,13 +65,13 @@ pub fn of_instance_group(group: &Resource, stack: &Stack) -> Backend {
 
 /// Collects the doubts about the options that it reads.
 struct Reader {
-    place: Place,
-    doubt: Doubt,
+    location: SourceLocation,
+    uncertainty: Uncertainty,
 }
 
 impl Reader {
     fn new(resource: &Resource) -> Self {
-        Self { place: resource.place.clone(), doubt: resource.doubt() }
+        Self { location: resource.location.clone(), uncertainty: resource.uncertainty() }
     }
 
     fn target_group(mut self, group: &Value) -> Backend {
@@ -156,7 +156,7 @@ impl Reader {
         });
         self.move_to(probe);
         if probe.get("match.body").is_some() {
-            self.doubt.get_or_insert("its probe also looks at the body of the answer".into());
+            self.uncertainty.get_or_insert("its probe also looks at the body of the answer".into());
         }
         let traffic = self.text(settings, "protocol", "Http");
         let check = HealthCheck {
@@ -190,7 +190,7 @@ impl Reader {
         let (scheme, block) =
             ["tcp", "ssl", "http", "https", "http2"].into_iter().find_map(of_scheme).unwrap_or(legacy);
         if block.get("response").is_some() {
-            self.doubt.get_or_insert("its health check also looks at the body of the answer".into());
+            self.uncertainty.get_or_insert("its health check also looks at the body of the answer".into());
         }
         let check = HealthCheck {
             protocol: protocol(scheme),
@@ -215,25 +215,25 @@ impl Reader {
         self.finish(NAME, Some(check), Some(checked_port.clone()), Some(checked_port))
     }
 
-    fn note(&mut self, doubt: Doubt) {
-        self.doubt = self.doubt.take().or(doubt);
+    fn note(&mut self, uncertainty: Uncertainty) {
+        self.uncertainty = self.uncertainty.take().or(uncertainty);
     }
 
     fn move_to(&mut self, block: &Value) {
-        if let Some(place) = &block.place {
-            self.place.clone_from(place);
+        if let Some(location) = &block.location {
+            self.location.clone_from(location);
         }
     }
 
     fn block(&mut self, outer: &Value, name: &str) -> Value {
-        let block = outer.get(name).unwrap_or_else(|| no_block().doubted(&outer.doubt_at(name)));
+        let block = outer.get(name).unwrap_or_else(|| no_block().doubted(&outer.uncertainty_at(name)));
         self.move_to(&block);
         block
     }
 
     /// The result is unknown if the reference cannot be followed, and `None` if there is none.
     fn referred(&mut self, outer: &Value, name: &str, kind: &str, stack: &Stack) -> Option<Value> {
-        self.note(outer.doubt_at(name));
+        self.note(outer.uncertainty_at(name));
         let reference = outer.get(name)?;
         let is_managed =
             stack.named_by(&reference, kind).iter().any(|check| !check.kind.starts_with("data."));
@@ -244,11 +244,11 @@ impl Reader {
 
     fn option<T: FromStr>(&mut self, block: &Value, name: &str, default: T) -> T {
         let Some(value) = block.get(name) else {
-            self.note(block.doubt_at(name));
+            self.note(block.uncertainty_at(name));
             return default;
         };
         let parsed = value.parsed();
-        self.note(parsed.as_ref().map_or_else(|| undecided(name), |_| value.any_doubt()));
+        self.note(parsed.as_ref().map_or_else(|| undecided(name), |_| value.any_uncertainty()));
         parsed.unwrap_or(default)
     }
 
@@ -274,7 +274,7 @@ impl Reader {
         let written = values.iter().map(Value::written).collect::<Vec<_>>().join(",");
         let ranges: Option<Vec<_>> = written.split(',').map(range).collect();
         self.note(undecided(name).filter(|_| ranges.is_none() && !values.is_empty()));
-        self.note(values.iter().find_map(Value::any_doubt));
+        self.note(values.iter().find_map(Value::any_uncertainty));
         ranges.unwrap_or_else(|| vec![default])
     }
 
@@ -287,11 +287,12 @@ impl Reader {
     ) -> Backend {
         let [port, checked_port] = [port, checked_port].map(|port| {
             let port = port?;
-            self.note(port.text().map_or_else(|| undecided("port"), |_| port.any_doubt()));
+            self.note(port.text().map_or_else(|| undecided("port"), |_| port.any_uncertainty()));
             port.parsed::<u16>().filter(|port| *port != 0)
         });
         if port.zip(checked_port).is_some_and(|(port, checked)| port != checked) {
-            self.doubt = Some("its health check asks another port, where another program may answer".into());
+            self.uncertainty =
+                Some("its health check asks another port, where another program may answer".into());
         }
         if let Some(check) = &mut check {
             check.path = if check.protocol == CheckProtocol::Tcp {
@@ -304,12 +305,12 @@ impl Reader {
         Backend {
             port,
             checked_port: checked_port.or(port),
-            route: doubted(Fact::Read(route, self.place), &self.doubt),
+            route: doubted(Fact::Read(route, self.location), &self.uncertainty),
         }
     }
 }
 
-fn undecided(option: &str) -> Doubt {
+fn undecided(option: &str) -> Uncertainty {
     Some(format!("no file decides its `{option}`").into())
 }
 

@@ -1,9 +1,9 @@
 //! Tells which machines run a server, and which of those make one cluster.
 
 use super::balancers::Links;
-use super::doubts::doubt;
 use super::machines::{self, Machines};
 use super::settings::Settings;
+use super::uncertainties::mark_uncertain;
 use super::{boot, edit_warnings, hazards, likeness, replacements};
 use crate::Tree;
 use crate::deployed::Deployed;
@@ -26,7 +26,7 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
     for machines in machines::all(stack) {
         let resource = machines.resource;
         let mut booted = Deployed::new(machines.noun(), resource.entry.clone());
-        boot::follow(&machines.scripts, &resource.place, &mut booted);
+        boot::follow(&machines.scripts, &resource.location, &mut booted);
         if !booted.configurations.is_empty() || shows_server(&machines, &links) {
             servers.push(MachineServer { machines, booted });
         }
@@ -42,7 +42,10 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
         let mut deployed = of_cluster(cluster, &links, stack, tree);
         let has_neighbours = in_module(&servers, &cluster[0].machines.resource.module) > cluster.len();
         if has_neighbours || clusters.len() > 1 && deployed.facts.nodes.value() < Some(&3) {
-            doubt_size(&mut deployed, "other machines run a server too, and may belong to this cluster");
+            mark_size_uncertain(
+                &mut deployed,
+                "other machines run a server too, and may belong to this cluster",
+            );
         }
         deployed
     };
@@ -58,9 +61,9 @@ fn in_module(servers: &[MachineServer], module: &str) -> usize {
     servers.iter().filter(|server| server.machines.resource.module == module).count()
 }
 
-fn doubt_size(deployed: &mut Deployed, reason: &str) {
-    doubt(&mut deployed.facts.nodes, reason);
-    doubt(&mut deployed.facts.zones, reason);
+fn mark_size_uncertain(deployed: &mut Deployed, reason: &str) {
+    mark_uncertain(&mut deployed.facts.nodes, reason);
+    mark_uncertain(&mut deployed.facts.zones, reason);
 }
 
 impl MachineServer<'_> {
@@ -88,7 +91,10 @@ fn of_cluster<'s>(cluster: &[&MachineServer<'s>], links: &Links<'s>, stack: &Sta
     let is_one_block = resources.iter().all(|other| other.module == first.module && other.name == first.name);
     let is_one = all.len() == 1 || is_one_block && !all[0].is_group() || deployed.facts.route.is_known();
     if !is_one {
-        doubt_size(&mut deployed, "only their configurations suggest that these machines make one cluster");
+        mark_size_uncertain(
+            &mut deployed,
+            "only their configurations suggest that these machines make one cluster",
+        );
     }
     hazards::add(&all, stack, &settings, &mut deployed);
     edit_warnings::add(&all, stack, &settings, &mut deployed);
@@ -101,7 +107,7 @@ fn of_cluster<'s>(cluster: &[&MachineServer<'s>], links: &Links<'s>, stack: &Sta
 fn add_node(node: &Deployed, cluster: &mut Deployed) {
     node.configurations.iter().for_each(|texts| cluster.add_configuration(texts));
     for source in &node.installed {
-        if !cluster.installed.iter().any(|known| known.place(1) == source.place(1)) {
+        if !cluster.installed.iter().any(|known| known.location(1) == source.location(1)) {
             cluster.installed.push(source.clone());
         }
     }
@@ -109,6 +115,6 @@ fn add_node(node: &Deployed, cluster: &mut Deployed) {
     extend_new(&mut cluster.files, &node.files);
     extend_new(&mut cluster.unread, &node.unread);
     if node.facts.version.value() != cluster.facts.version.value() {
-        doubt(&mut cluster.facts.version, "not all nodes install that version");
+        mark_uncertain(&mut cluster.facts.version, "not all nodes install that version");
     }
 }

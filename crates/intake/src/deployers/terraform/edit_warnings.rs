@@ -13,7 +13,7 @@ use crate::terraform::{REMOTE_MODULE, Resource, Stack};
 use vaultquake_rules::details::Property;
 
 #[derive(Clone, Copy, PartialEq)]
-enum Effect {
+enum EditEffect {
     Nothing,
     Refused,
     Restarts,
@@ -24,7 +24,7 @@ enum Effect {
     Unknown,
 }
 
-impl Effect {
+impl EditEffect {
     fn on_group(group: &Resource, stack: &Stack) -> Self {
         let values = &group.values;
         let rolls = values.get("instance_refresh").is_some()
@@ -117,9 +117,9 @@ impl Effect {
 }
 
 pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: &mut Deployed) {
-    for sighting in &mut deployed.operations.details.sightings {
+    for sighting in &mut deployed.operations.details.observations {
         if MACHINES.iter().chain(&DISKS).any(|(property, _)| *property == sighting.property) {
-            let effect = Effect::of_hardware(cluster[0], sighting.property, stack);
+            let effect = EditEffect::of_hardware(cluster[0], sighting.property, stack);
             sighting.effect_of_edit = effect.warning("this edit", cluster, settings);
         }
     }
@@ -127,11 +127,15 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
     for (machines, of_machines) in cluster.iter().zip(&scripts) {
         let Some(first) = of_machines.first() else { continue };
         let sharing = cluster.iter().zip(&scripts).filter_map(|(other, theirs)| {
-            if theirs.iter().any(|script| script.place(1) == first.place(1)) { Some(*other) } else { None }
+            if theirs.iter().any(|script| script.location(1) == first.location(1)) {
+                Some(*other)
+            } else {
+                None
+            }
         });
-        let effect = Effect::of_boot_script(machines, stack);
+        let effect = EditEffect::of_boot_script(machines, stack);
         let text = effect.warning("an edit of the boot script", &sharing.collect::<Vec<_>>(), settings);
-        if effect != Effect::Nothing && !deployed.assumptions.contains(&text) {
+        if effect != EditEffect::Nothing && !deployed.assumptions.contains(&text) {
             deployed.assumptions.push(text.clone());
         }
         // Without provisioners, it is the boot script that brings the other texts.
@@ -139,8 +143,8 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
         let brought =
             brought.chain(&deployed.installed).filter(|_| of_machines.len() == machines.scripts.len());
         for source in of_machines.iter().chain(brought) {
-            let start = source.place(1);
-            let end = source.place(source.text.lines().count().max(1));
+            let start = source.location(1);
+            let end = source.location(source.text.lines().count().max(1));
             let warning = EditWarning { file: start.file, lines: start.line..=end.line, text: text.clone() };
             push_new(&mut deployed.operations.notes.edit_warnings, warning);
         }
@@ -148,12 +152,12 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
 }
 
 fn boot_scripts(machines: &Machines, stack: &Stack) -> Vec<Source> {
-    let Resource { values, place, .. } = machines.resource;
+    let Resource { values, location, .. } = machines.resource;
     let mut scripts = boot::user_data(values, stack);
     if scripts.is_empty()
         && let Some(template) = template(values, stack)
     {
         scripts = boot::user_data(&template, stack);
     }
-    scripts.iter().filter_map(|script| script.source(place)).collect()
+    scripts.iter().filter_map(|script| script.source(location)).collect()
 }

@@ -3,11 +3,11 @@
 use super::applying::{Protection, is, is_ignored, reimages, user_data_argument};
 use super::machines::{Machines, leaves_disk, template};
 use super::settings::Settings;
-use crate::Place;
+use crate::SourceLocation;
 use crate::deployed::Deployed;
 use crate::platform::{self, DISKS, MACHINES, of_arguments};
 use crate::terraform::{Resource, Stack, Value};
-use vaultquake_rules::details::{MassReplacement, Property, Replacer, Sighting, StoreFate};
+use vaultquake_rules::details::{MassReplacement, Observation, Property, Replacer, StoreFate};
 
 const OF_MACHINE: &str = "instance_type machine_type size sku priority spot_price scheduling.preemptible \
                           scheduling.provisioning_model instance_market_options.market_type";
@@ -35,7 +35,7 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
     if settings.has_local_store {
         found.extend(disk);
     }
-    found.extend(cluster[0].scripts.iter().map(|script| unpinned(script, &resource.place)));
+    found.extend(cluster[0].scripts.iter().map(|script| unpinned(script, &resource.location)));
     if let Some(&nodes) = deployed.facts.nodes.value().filter(|nodes| **nodes > 2 && settings.has_local_store)
     {
         let keeps_store = !volumes.is_empty() || resource.values.get("stateful_disk").is_some();
@@ -46,30 +46,31 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
                 "The provider for AWS is taken to be 6.8 or later. From 4.16 to 6.7 it turns \
                  `disable_api_termination` off, and one change replaces all machines at {}. Add \
                  `.terraform.lock.hcl` to show its version.",
-                resource.place
+                resource.location
             ));
         } else {
             deployed.operations.details.mass_replacement = reimaged(resource, nodes, stack).or(together);
         }
     }
     found.push(single_gateway(stack));
-    deployed.operations.details.sightings.extend(found.into_iter().flatten());
+    deployed.operations.details.observations.extend(found.into_iter().flatten());
 }
 
 fn number(values: &Value, path: &str) -> Option<u32> {
-    values.get(path).filter(|value| value.any_doubt().is_none())?.parsed::<u16>().map(u32::from)
+    values.get(path).filter(|value| value.any_uncertainty().is_none())?.parsed::<u16>().map(u32::from)
 }
 
-fn spot_majority(group: &Value, nodes: u32) -> Option<Sighting> {
+fn spot_majority(group: &Value, nodes: u32) -> Option<Observation> {
     let shares = group.get("mixed_instances_policy.instances_distribution")?;
     let base = shares.get("on_demand_base_capacity").map_or(Some(0), |base| number(&base, ""))?.min(nodes);
     let regular =
         base + ((nodes - base) * number(&shares, "on_demand_percentage_above_base_capacity")?).div_ceil(100);
-    platform::sighting(&MACHINES, "type", "spot", shares.place.as_deref()?).filter(|_| 2 * regular <= nodes)
+    platform::observation_of(&MACHINES, "type", "spot", shares.location.as_deref()?)
+        .filter(|_| 2 * regular <= nodes)
 }
 
-fn unpinned(script: &Value, place: &Place) -> Option<Sighting> {
-    let source = script.source(place)?;
+fn unpinned(script: &Value, location: &SourceLocation) -> Option<Observation> {
+    let source = script.source(location)?;
     let installs = |line: &str| {
         let has = |words: &[&str]| {
             line.split_whitespace()
@@ -85,7 +86,7 @@ fn unpinned(script: &Value, place: &Place) -> Option<Sighting> {
         return None;
     }
     let line = source.text.lines().position(installs)?;
-    Some(Sighting::new(Property::UnpinnedVersion, &source.place(line + 1)))
+    Some(Observation::new(Property::UnpinnedVersion, &source.location(line + 1)))
 }
 
 /// How many machines one change takes away at once, and by which argument.
@@ -93,7 +94,7 @@ fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'s
     let resource @ Resource { values, kind, name, .. } = cluster[0].resource;
     if !cluster[0].is_group() {
         let is_unguarded = Protection::of(resource, stack) != Protection::Holds
-            && resource.place.file.extension().is_some_and(|ending| ending != "json")
+            && resource.location.file.extension().is_some_and(|ending| ending != "json")
             && cluster.iter().all(|other| other.resource.name == *name);
         let image = values.get("ami").and_then(|image| stack.follow(&image, "data.aws_ami"));
         let causes = [
@@ -152,8 +153,8 @@ fn go_together(
             lifts_protection: Protection::of(resource, stack) == Protection::Lifted,
         },
     };
-    let place = resource.values.get(path)?.place.as_deref().unwrap_or(&resource.place).clone();
-    Some(MassReplacement { by, argument: path.rsplit('.').next()?, machines: count, store, place })
+    let location = resource.values.get(path)?.location.as_deref().unwrap_or(&resource.location).clone();
+    Some(MassReplacement { by, argument: path.rsplit('.').next()?, machines: count, store, location })
 }
 
 fn reimaged(scale_set: &Resource, nodes: u8, stack: &Stack) -> Option<MassReplacement> {
@@ -171,11 +172,11 @@ fn reimaged(scale_set: &Resource, nodes: u8, stack: &Stack) -> Option<MassReplac
         argument,
         machines: count,
         store,
-        place: scale_set.place.clone(),
+        location: scale_set.location.clone(),
     })
 }
 
-fn single_gateway(stack: &Stack) -> Option<Sighting> {
+fn single_gateway(stack: &Stack) -> Option<Observation> {
     let is_gateway = |resource: &&Resource| {
         resource.kind == "aws_nat_gateway" || is(&resource.values, "single_nat_gateway", "true")
     };
@@ -185,8 +186,8 @@ fn single_gateway(stack: &Stack) -> Option<Sighting> {
         resource.kind == "aws_vpc_endpoint" && is(&resource.values, "vpc_endpoint_type", "Interface")
             || resource.values.get("endpoints").is_some()
     };
-    if gateway.doubt().is_none() && !stack.resources.iter().any(may_reach_kms) {
-        Some(Sighting::new(Property::KmsBehindOneGateway, &gateway.place))
+    if gateway.uncertainty().is_none() && !stack.resources.iter().any(may_reach_kms) {
+        Some(Observation::new(Property::KmsBehindOneGateway, &gateway.location))
     } else {
         None
     }

@@ -1,12 +1,12 @@
 //! Guesses from names and neighbouring files, where no reference leads from a machine to a server.
 
-use super::doubts::{doubt, doubt_all, leave_unread};
+use super::uncertainties::{leave_unread, mark_all_uncertain, mark_uncertain};
 use super::{balancers, boot, machines};
 use crate::deployed::Deployed;
 use crate::server::{ServerText, shape};
 use crate::terraform::{self, REMOTE_MODULE, Resource, Stack, Value};
 use crate::tree::has_extension;
-use crate::{Fact, Facts, FileRole, Place, Source, Tree, release};
+use crate::{Fact, Facts, FileRole, Source, SourceLocation, Tree, release};
 use std::collections::BTreeMap;
 use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
@@ -43,21 +43,21 @@ fn of_remote_module(call: &Resource, stack: &Stack) -> Option<Deployed> {
         return None;
     }
     let mut deployed = Deployed::new("a Terraform module", call.entry.clone());
-    deployed.facts = of_variables(&call.values, &call.place);
+    deployed.facts = of_variables(&call.values, &call.location);
     let product = if words[at] == "vault" { Product::Vault } else { Product::OpenBao };
     deployed.facts.product =
-        Fact::guessed(product, format!("the module at {} is named after it", call.place));
+        Fact::guessed(product, format!("the module at {} is named after it", call.location));
     deployed.facts.route = balancers::unattached(stack);
-    leave_unread(&mut deployed, &call.place, "the module that is called");
+    leave_unread(&mut deployed, &call.location, "the module that is called");
     Some(deployed)
 }
 
-fn of_variables(variables: &Value, fallback: &Place) -> Facts {
-    fn guess<T>(meaning: T, name: &str, value: &Value, fallback: &Place) -> Fact<T> {
-        let place = value.place.as_deref().unwrap_or(fallback);
+fn of_variables(variables: &Value, fallback: &SourceLocation) -> Facts {
+    fn guess<T>(meaning: T, name: &str, value: &Value, fallback: &SourceLocation) -> Fact<T> {
+        let location = value.location.as_deref().unwrap_or(fallback);
         Fact::guessed(
             meaning,
-            format!("{place} sets `{name}`, though no reference leads from there to the servers"),
+            format!("{location} sets `{name}`, though no reference leads from there to the servers"),
         )
     }
     let mut facts = Facts::default();
@@ -87,7 +87,7 @@ fn of_variables(variables: &Value, fallback: &Place) -> Facts {
 fn of_neighbours(stack: &Stack, tree: &Tree) -> Option<Deployed> {
     let mut deployed = neighbour(stack, tree)?;
     let all = machines::all(stack);
-    let is_one_block = all.windows(2).all(|pair| pair[0].resource.place == pair[1].resource.place);
+    let is_one_block = all.windows(2).all(|pair| pair[0].resource.location == pair[1].resource.location);
     let likely: Vec<_> = all
         .iter()
         .filter(|machines| is_one_block && machines.is_group() || is_named_like_servers(machines))
@@ -143,16 +143,16 @@ fn neighbour(stack: &Stack, tree: &Tree) -> Option<Deployed> {
 
 fn read_file(source: &Source, variables: &Value, stack: &Stack, deployed: &mut Deployed) {
     let is_rendering = |value: &&Value| {
-        value.place.as_ref().is_some_and(|place| place.file == source.file)
+        value.location.as_ref().is_some_and(|location| location.file == source.file)
             && value.written().contains("listener")
     };
     let rendering = stack.resources.iter().flat_map(|resource| resource.values.parts()).find(is_rendering);
     let rendering = rendering.cloned().unwrap_or_else(|| terraform::render(source, variables));
-    let place = source.place(1);
+    let location = source.location(1);
     let is_yaml_or_toml = has_extension(&source.file, &["yml", "yaml", "toml"]);
     let is_template = source.text.contains("${") || source.text.contains("%{");
     if source.text.starts_with("#!") || source.text.starts_with("#cloud-config") {
-        boot::follow(&[rendering], &place, deployed);
+        boot::follow(&[rendering], &location, deployed);
     } else if !is_yaml_or_toml && shape(&source.text).is_some_and(|shape| shape.has_storage) {
         let text = if is_template {
             crate::template::terraform::filled(source, &rendering)
@@ -163,6 +163,6 @@ fn read_file(source: &Source, variables: &Value, stack: &Stack, deployed: &mut D
         deployed.take(&source.file, FileRole::ServerConfiguration);
     }
     let reason = "no reference leads from a machine to that file";
-    doubt(&mut deployed.facts.product, reason);
-    doubt_all(deployed, reason);
+    mark_uncertain(&mut deployed.facts.product, reason);
+    mark_all_uncertain(deployed, reason);
 }

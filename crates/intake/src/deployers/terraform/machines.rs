@@ -1,7 +1,7 @@
 //! Machines and groups of them, with their number and their zones.
 
 use super::boot;
-use super::doubts::doubted;
+use super::uncertainties::doubted;
 use crate::Fact;
 use crate::terraform::{REMOTE_MODULE, Resource, Stack, Value};
 use std::cmp::Ordering;
@@ -130,11 +130,11 @@ impl Machines<'_> {
     }
 
     pub fn size(&self, stack: &Stack) -> Fact<u8> {
-        let Resource { values, place, count, kind, .. } = self.resource;
+        let Resource { values, location, count, kind, .. } = self.resource;
         if count.is_unknown() || self.resource.module.contains("[*]") {
             return Fact::Unknown;
         }
-        let Some(group) = self.group else { return count.fact(1, place) };
+        let Some(group) = self.group else { return count.fact(1, location) };
         let scaled =
             stack.resources.iter().filter(|other| other.kind.contains("autoscale")).find_map(|scaler| {
                 let target = scaler.values.get("target").or(scaler.values.get("target_resource_id"))?;
@@ -157,15 +157,16 @@ impl Machines<'_> {
         } else {
             size.unwrap_or_default()
         };
-        let size = size.doubted(&count.doubt).doubted(&values.doubt_at(group.sizes[0]));
+        let size = size.doubted(&count.uncertainty).doubted(&values.uncertainty_at(group.sizes[0]));
         let may_shrink = |other: &Resource| {
             let has_room = || values.text_at("min_size") != size.text();
             (other.kind == "aws_autoscaling_schedule" || other.kind == "aws_autoscaling_policy" && has_room())
                 && other.refers_to(self.resource, "autoscaling_group_name")
         };
         let scaler = stack.resources.iter().find(|other| may_shrink(other));
-        let size = size.doubted(&scaler.map(|other| format!("{} may shrink the group", other.place).into()));
-        size.parsed().map_or(Fact::Unknown, |number| size.fact(number, place))
+        let size =
+            size.doubted(&scaler.map(|other| format!("{} may shrink the group", other.location).into()));
+        size.parsed().map_or(Fact::Unknown, |number| size.fact(number, location))
     }
 
     /// Something that stands for each zone. Empty if nothing says where it runs.
@@ -176,7 +177,9 @@ impl Machines<'_> {
         }
         if self.resource.kind.ends_with("region_instance_group_manager") {
             // Google chooses three.
-            return ["a", "b", "c"].map(|zone| Value::from(zone).doubted(&values.doubt_at(ZONES[2]))).into();
+            return ["a", "b", "c"]
+                .map(|zone| Value::from(zone).doubted(&values.uncertainty_at(ZONES[2])))
+                .into();
         }
         let subnets = [values.all("vpc_zone_identifier"), values.all("subnet_id")].concat();
         subnets.iter().flat_map(|subnet| zones_of_subnet(subnet, stack)).collect()
@@ -202,7 +205,7 @@ fn zones_of_subnet(subnet: &Value, stack: &Stack) -> Vec<Value> {
         let zone = resource.values.get("availability_zone").or(resource.values.get("availability_zone_id"));
         let zone =
             zone.filter(|zone| zone.text().is_some()).unwrap_or_else(|| stand_in((*resource.address).into()));
-        zone.doubted(&subnet.doubt).doubted(&may_be_fewer)
+        zone.doubted(&subnet.uncertainty).doubted(&may_be_fewer)
     };
     named.iter().map(zone).collect()
 }
@@ -217,7 +220,7 @@ pub fn nodes(cluster: &[&Machines], stack: &Stack) -> Fact<u8> {
 
 pub fn zones(cluster: &[&Machines], stack: &Stack) -> Option<Fact<u8>> {
     let mut nodes_in = BTreeMap::<String, usize>::new();
-    let mut doubt = None;
+    let mut uncertainty = None;
     for machines in cluster {
         let zones = machines.zones(stack);
         let names = zones
@@ -228,20 +231,24 @@ pub fn zones(cluster: &[&Machines], stack: &Stack) -> Option<Fact<u8>> {
         let size = machines.size(stack);
         let shape = machines.resource.values.get("distribution_policy_target_shape");
         if shape.is_some_and(|shape| shape.written() != "EVEN") {
-            doubt =
+            uncertainty =
                 Some("its `distribution_policy_target_shape` lets the machines gather in one zone".into());
         }
-        doubt = doubt.or_else(|| zones.iter().find_map(Value::any_doubt));
-        doubt = doubt.or_else(|| (!size.is_known()).then(|| "the number of nodes is a guess".into()));
+        uncertainty = uncertainty.or_else(|| zones.iter().find_map(Value::any_uncertainty));
+        uncertainty =
+            uncertainty.or_else(|| (!size.is_known()).then(|| "the number of nodes is a guess".into()));
         for _ in 0..*size.value()? {
             let emptiest = names.iter().min_by_key(|name| nodes_in.get(*name).copied())?;
             *nodes_in.entry(emptiest.clone()).or_default() += 1;
         }
     }
     let is_uneven = nodes_in.values().max()? - nodes_in.values().min()? > 1;
-    let doubt = doubt
+    let uncertainty = uncertainty
         .or_else(|| is_uneven.then(|| "the nodes are not spread evenly, so the fullest zone decides".into()));
     let as_if_even = nodes_in.values().sum::<usize>().div_ceil(*nodes_in.values().max()?);
     let count = if is_uneven { as_if_even } else { nodes_in.len() };
-    Some(doubted(Fact::Read(count.try_into().ok()?, cluster.first()?.resource.place.clone()), &doubt))
+    Some(doubted(
+        Fact::Read(count.try_into().ok()?, cluster.first()?.resource.location.clone()),
+        &uncertainty,
+    ))
 }

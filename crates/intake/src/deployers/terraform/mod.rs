@@ -5,7 +5,6 @@ mod balancers;
 mod boot;
 mod checks;
 mod clusters;
-pub(super) mod doubts;
 mod edit_warnings;
 mod hazards;
 mod likeness;
@@ -15,6 +14,7 @@ mod replacements;
 mod settings;
 #[cfg(test)]
 mod tests;
+pub(super) mod uncertainties;
 mod workloads;
 
 use crate::deployed::Deployed;
@@ -48,13 +48,13 @@ fn of_stack(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
         deployed.environment.clone_from(&stack.environment);
         deployed.is_example = stack.is_example;
         if let Some(entry) = &stack.entry {
-            deployed.place = entry.clone();
+            deployed.location = entry.clone();
         }
-        for place in &stack.skipped {
-            let reason = format!("{} cannot be evaluated", place.file.display());
-            doubts::doubt(&mut deployed.facts.product, &reason);
-            doubts::doubt_all(deployed, &reason);
-            doubts::leave_unread(deployed, place, "the text");
+        for location in &stack.skipped {
+            let reason = format!("{} cannot be evaluated", location.file.display());
+            uncertainties::mark_uncertain(&mut deployed.facts.product, &reason);
+            uncertainties::mark_all_uncertain(deployed, &reason);
+            uncertainties::leave_unread(deployed, location, "the text");
         }
         operations::read_resources(stack, shared, &mut deployed.operations);
         let loaded = stack.loaded.iter().filter_map(|path| tree.get(path));

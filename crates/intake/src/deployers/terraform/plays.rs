@@ -3,14 +3,14 @@
 //! No reference leads from one tool to the other, so what the machines add is a guess.
 
 use super::balancers::Links;
-use super::doubts::doubt;
 use super::machines::{self, Machines};
 use super::settings::Settings;
+use super::uncertainties::mark_uncertain;
 use super::{clusters, likeness, replacements};
 use crate::deployed::Deployed;
 use crate::location::{Root, environment_in};
 use crate::terraform::Stack;
-use crate::{FileRole, Place, Tree, UnreadFile, operations};
+use crate::{FileRole, SourceLocation, Tree, UnreadFile, operations};
 
 const ONLY_ALIKE: &str = "no reference shows that the play runs on these machines";
 
@@ -43,12 +43,12 @@ impl<'s> Hosts<'s> {
         Some(Self { stack, links, machines, unread }).filter(|hosts| plays.iter().any(|play| hosts.fit(play)))
     }
 
-    fn place(&self) -> &Place {
+    fn location(&self) -> &SourceLocation {
         self.stack.entry.as_ref().unwrap_or(&self.machines[0].resource.entry)
     }
 
     fn fit(&self, play: &Deployed) -> bool {
-        let files = [self.place().file.clone(), play.place.file.clone()];
+        let files = [self.location().file.clone(), play.location.file.clone()];
         let root = Root::of(&files);
         let environment = |name: &Option<String>, file| {
             name.as_deref().and_then(environment_in).or(root.locate(file).environment())
@@ -65,7 +65,10 @@ impl<'s> Hosts<'s> {
         let nodes = machines::nodes(&all, self.stack).doubted(ONLY_ALIKE);
         let facts = &mut play.facts;
         if nodes.value().is_some() && nodes.value() != facts.nodes.value() {
-            doubt(&mut facts.nodes, &format!("{} creates another number of machines", self.place()));
+            mark_uncertain(
+                &mut facts.nodes,
+                &format!("{} creates another number of machines", self.location()),
+            );
         }
         let zones = machines::zones(&all, self.stack).unwrap_or_default();
         facts.nodes = facts.nodes.clone().or(nodes);
@@ -80,7 +83,7 @@ impl<'s> Hosts<'s> {
             play.take(file, FileRole::Terraform);
         }
         play.unread.extend(self.unread.iter().cloned());
-        play.assumptions.push(format!("The play is taken to run on the machines of {}.", self.place()));
+        play.assumptions.push(format!("The play is taken to run on the machines of {}.", self.location()));
         play
     }
 }
@@ -88,7 +91,7 @@ impl<'s> Hosts<'s> {
 /// A play that fits the machines of several environments deploys a cluster in each.
 pub fn joined(play: Deployed, all: &[Hosts], tree: &Tree) -> Vec<Deployed> {
     let in_own_environment = |hosts: &&Hosts| Deployed {
-        place: hosts.place().clone(),
+        location: hosts.location().clone(),
         environment: hosts.stack.environment.clone().or(play.environment.clone()),
         ..hosts.with(play.clone(), tree)
     };

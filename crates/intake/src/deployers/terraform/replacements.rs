@@ -3,14 +3,14 @@
 
 use super::balancers::Links;
 use super::checks::{self, Backend};
-use super::doubts::doubted;
 use super::machines::leaves_disk;
 use super::settings::Settings;
+use super::uncertainties::doubted;
 use crate::balancer::HealthRequest;
 use crate::deployed::Deployed;
 use crate::operation_notes::Replacing;
 use crate::terraform::{Resource, SHOW_COMMAND, Value};
-use crate::{CheckProtocol, Fact, HealthCheck, Placed};
+use crate::{CheckProtocol, Fact, HealthCheck, Located};
 use vaultquake_rules::Uncertain;
 use vaultquake_rules::details::{GroupCheck, NodeState, StoreFate};
 
@@ -19,7 +19,7 @@ const PERFORMANCE_STANDBY: u16 = 473;
 pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, deployed: &mut Deployed) {
     let loses_store = settings.has_local_store && group.values.get("stateful_disk").is_none();
     if loses_store && let Some(value) = under_new_names(group) {
-        deployed.operations.notes.replacing_group = Some(Placed { value, place: group.place.clone() });
+        deployed.operations.notes.replacing_group = Some(Located { value, location: group.location.clone() });
     }
     let store = match (loses_store, leaves_disk(&group.values, links.stack)) {
         (false, _) => StoreFate::Kept,
@@ -49,7 +49,7 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
             deployed.assumptions.push(format!(
                 "The group at {} replaces machines by a health check, so nodes that are sealed or have no \
                  leader must pass that one for as long as it does.",
-                group.place
+                group.location
             ));
             if !(does_harm
                 && deployed.facts.may_report_lost_leader()
@@ -64,14 +64,14 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
             continue;
         };
         if let Fact::Guessed(_, reason) = &basis {
-            let why = format!(
+            let reason = format!(
                 "the group in line {} may replace sound nodes by a health check: {reason}; {SHOW_COMMAND}",
-                group.place.line
+                group.location.line
             );
-            deployed.leave(&group.place.file, why);
+            deployed.leave(&group.location.file, reason);
         }
-        let places = [&group.place].into_iter().chain(basis.place()).cloned().collect();
-        let check = GroupCheck { store, is_on_aws: group.kind.starts_with("aws_"), places };
+        let locations = [&group.location].into_iter().chain(basis.location()).cloned().collect();
+        let check = GroupCheck { store, is_on_aws: group.kind.starts_with("aws_"), locations };
         let guess = if basis.is_known() { None } else { Some("the group replaces machines by that check") };
         deployed.operations.details.group_checks.push((state, Uncertain::new(check, guess)));
     }
@@ -129,9 +129,10 @@ fn deciding_checks<'s>(group: &'s Resource, links: &Links<'s>) -> Vec<Backend> {
         return Vec::new();
     };
     let is_undecided = brakes.iter().chain([&switch]).any(Value::is_unknown) || !stack.skipped.is_empty();
-    let doubt = switch.doubt.or(is_undecided.then(|| "no file decides whether the group heeds it".into()));
+    let uncertainty =
+        switch.uncertainty.or(is_undecided.then(|| "no file decides whether the group heeds it".into()));
     for backend in &mut found {
-        backend.route = doubted(backend.route.clone(), &doubt);
+        backend.route = doubted(backend.route.clone(), &uncertainty);
     }
     found
 }

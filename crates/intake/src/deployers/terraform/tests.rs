@@ -70,7 +70,7 @@ fn the_arguments_of_a_call_override_the_defaults() {
     let found = find(&[("m/main.tf", GROUP), ("prod/main.tf", call)]);
     let [Deployed { facts, .. }] = &found[..] else { panic!() };
     assert_eq!([said(&facts.nodes), said(&facts.zones), said(&facts.version)], ["2", "2", "1.21.4"]);
-    assert_eq!(facts.nodes.place().unwrap().to_string(), "prod/main.tf:3");
+    assert_eq!(facts.nodes.location().unwrap().to_string(), "prod/main.tf:3");
 }
 
 #[test]
@@ -130,8 +130,8 @@ fn lines_keep_their_places_around_an_inserted_file() {
     let boot = boot.replace("= true", "= \"$(plain)\"");
     let found =
         find(&[("p/main.tf", &group), ("p/boot.tftpl", &boot), ("p/seal.hcl", "seal \"awskms\" {;}")]);
-    let places = [1, 3, 4].map(|line| found[0].configurations[0][0].source.place(line).to_string());
-    assert_eq!(places, ["p/boot.tftpl:4", "p/seal.hcl:2", "p/boot.tftpl:6"]);
+    let locations = [1, 3, 4].map(|line| found[0].configurations[0][0].source.location(line).to_string());
+    assert_eq!(locations, ["p/boot.tftpl:4", "p/seal.hcl:2", "p/boot.tftpl:6"]);
 }
 
 #[test]
@@ -144,7 +144,7 @@ fn a_template_that_includes_itself_is_named() {
     )
     .unwrap();
     let found = crate::survey(&[folder.path().to_owned()], &[]).unwrap().deployments.remove(0);
-    assert!(found.unread[0].why.contains("includes itself") && !found.facts.storage.is_known());
+    assert!(found.unread[0].reason.contains("includes itself") && !found.facts.storage.is_known());
 }
 
 #[test]
@@ -241,7 +241,7 @@ fn a_module_of_a_registry_asks_for_the_state() {
         find(&[("p/main.tf", &format!("module \"a\" {{; source = \"{source}\"; node_count = 3; }}"))])
     };
     let found = call("acme/vault-cluster/aws").remove(0);
-    assert!(said(&found.facts.nodes) == "3?" && found.unread[0].why.contains("show -json"));
+    assert!(said(&found.facts.nodes) == "3?" && found.unread[0].reason.contains("show -json"));
     for other in ["acme/key-vault/azurerm", "acme/vault-policy/aws", "acme/roles/vault"] {
         assert!(call(other).is_empty(), "{other}");
     }
@@ -293,7 +293,7 @@ fn a_plan_wins_over_its_sources_and_they_fill_its_gaps() {
         }
     }
     let plan = ("plan.json", &*plan.to_string());
-    assert!(find(&[plan])[0].unread[0].why.contains("boot script"));
+    assert!(find(&[plan])[0].unread[0].reason.contains("boot script"));
     let root = "module \"cluster\" { source = \"./m\" }; resource \"aws_subnet\" \"private\" {}";
     let found = find(&[plan, ("main.tf", root), ("m/main.tf", GROUP)]);
     let [Deployed { facts, .. }] = &found[..] else { panic!() };
@@ -378,7 +378,7 @@ fn a_group_must_not_replace_sound_nodes() {
     let undecided = with("data.a.b.c", "", "");
     assert!(
         !undecided.operations.details.group_checks[0].1.is_certain()
-            && undecided.unread[0].why.contains("may replace")
+            && undecided.unread[0].reason.contains("may replace")
     );
 }
 

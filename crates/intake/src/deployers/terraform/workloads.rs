@@ -1,9 +1,9 @@
 //! The Helm releases and the objects of Kubernetes that Terraform creates.
 
-use super::doubts::{doubt, doubt_all, doubt_backup, leave_unread};
+use super::uncertainties::{leave_unread, mark_all_uncertain, mark_backup_uncertain, mark_uncertain};
 use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
-use crate::terraform::{Doubt, Resource, Stack, UNKNOWN, Value, objects};
+use crate::terraform::{Resource, Stack, UNKNOWN, Uncertainty, Value, objects};
 use crate::yaml_tree::{self, Node};
 use crate::{Fact, FileRole, Tree};
 use std::path::Path;
@@ -17,18 +17,18 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
     let all: Vec<_> = created.iter().flat_map(|(_, objects)| objects.clone()).collect();
     let doubt_of = |is_meant: &dyn Fn(&Node) -> bool| {
         let mut meant = created.iter().filter(|(_, objects)| objects.iter().any(is_meant));
-        meant.find_map(|(resource, _)| resource.doubt().or_else(|| resource.values.any_doubt()))
+        meant.find_map(|(resource, _)| resource.uncertainty().or_else(|| resource.values.any_uncertainty()))
     };
     let mut found = kubernetes::of_objects(&all);
     for deployed in &mut found {
         let is_own =
-            |object: &Node| kubernetes::is_server(object) && object.place.file == deployed.place.file;
+            |object: &Node| kubernetes::is_server(object) && object.location.file == deployed.location.file;
         if let Some((resource, _)) = created.iter().find(|(_, objects)| objects.iter().any(is_own)) {
-            deployed.place = resource.entry.clone();
+            deployed.location = resource.entry.clone();
         }
         if let Some(reason) = doubt_of(&|object| kubernetes::is_server(object) || object.mentions("listener"))
         {
-            doubt_all(deployed, &reason);
+            mark_all_uncertain(deployed, &reason);
         }
     }
     let releases = stack.resources.iter().filter(|resource| resource.kind == "helm_release");
@@ -37,14 +37,14 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
         if let Some(reason) =
             doubt_of(&|object| object.text("kind") == Some("CronJob") && object.mentions("snapshot"))
         {
-            doubt_backup(deployed, &reason);
+            mark_backup_uncertain(deployed, &reason);
         }
     }
     found
 }
 
 fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) -> Option<Deployed> {
-    let Resource { values: arguments, place, .. } = resource;
+    let Resource { values: arguments, location, .. } = resource;
     let chart = arguments.get("chart")?.written();
     let name = chart.trim_end_matches('/').rsplit('/').next()?;
     let (name, variant) = name.split_once('-').unwrap_or((name, ""));
@@ -58,14 +58,14 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
     let is_official = !is_local && (origin.contains("hashicorp") || origin.contains("openbao"));
     if ["bitnami", "banzaicloud", "bank-vaults"].iter().any(|maker| origin.contains(maker)) {
         let mut deployed = Deployed::new("a Helm release", resource.entry.clone());
-        let why = "its chart is not the official one; assess the output of `helm get manifest` instead";
-        deployed.leave(&place.file, why);
+        let reason = "its chart is not the official one; assess the output of `helm get manifest` instead";
+        deployed.leave(&location.file, reason);
         return Some(Deployed { is_on_kubernetes: true, ..deployed });
     }
     let mut layers = Layers {
-        values: Node::empty_map(place),
+        values: Node::empty_map(location),
         is_complete: arguments.get("postrender").is_none(),
-        doubt: resource.doubt(),
+        uncertainty: resource.uncertainty(),
     };
     let folder = stack.modules.first().map_or(Path::new(""), |root| &root.folder).join(&chart);
     let defaults = if is_local { tree.get(&folder.join("values.yaml")) } else { None };
@@ -77,30 +77,30 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
     let version = arguments.get("version").unwrap_or_default();
     let release = HelmRelease {
         product,
-        chart_version: version.text().map_or(Fact::Unknown, |text| version.fact(text, place)),
+        chart_version: version.text().map_or(Fact::Unknown, |text| version.fact(text, location)),
         name: arguments.text_at("name").unwrap_or_else(|| name.to_owned()),
         namespace: arguments.text_at("namespace"),
         values: layers.values,
-        place: place.clone(),
+        location: location.clone(),
         hidden_values: if layers.is_complete { None } else { Some(HIDDEN.to_owned()) },
     };
     let mut deployed = kubernetes::of_release(&release, beside).ok()?;
-    deployed.place = resource.entry.clone();
+    deployed.location = resource.entry.clone();
     if !layers.is_complete {
-        doubt_all(&mut deployed, HIDDEN);
-        leave_unread(&mut deployed, place, "some values of the release");
+        mark_all_uncertain(&mut deployed, HIDDEN);
+        leave_unread(&mut deployed, location, "some values of the release");
     }
     if !is_official {
         let reason = "nothing shows that the chart is the official one";
-        doubt(&mut deployed.facts.product, reason);
-        doubt_all(&mut deployed, reason);
+        mark_uncertain(&mut deployed.facts.product, reason);
+        mark_all_uncertain(&mut deployed, reason);
     }
-    if let Some(reason) = &layers.doubt {
-        doubt_all(&mut deployed, reason);
+    if let Some(reason) = &layers.uncertainty {
+        mark_all_uncertain(&mut deployed, reason);
     }
-    let files = arguments.all("values").into_iter().filter_map(|layer| layer.place);
+    let files = arguments.all("values").into_iter().filter_map(|layer| layer.location);
     for file in files
-        .map(|place| place.file.clone())
+        .map(|location| location.file.clone())
         .filter(|file| !stack.files.contains(file))
         .chain(defaults.map(|source| source.file.clone()))
     {
@@ -112,14 +112,14 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
 struct Layers {
     values: Node,
     is_complete: bool,
-    doubt: Doubt,
+    uncertainty: Uncertainty,
 }
 
 impl Layers {
     fn add_values(&mut self, release: &Resource) {
-        self.doubt = self.doubt.take().or_else(|| release.values.doubt_at("values"));
+        self.uncertainty = self.uncertainty.take().or_else(|| release.values.uncertainty_at("values"));
         for layer in release.values.all("values") {
-            let Some(mut source) = layer.source(&release.place) else {
+            let Some(mut source) = layer.source(&release.location) else {
                 self.is_complete = false;
                 continue;
             };
@@ -141,7 +141,7 @@ impl Layers {
 
     fn add_settings(&mut self, release: &Resource) {
         for kind in ["set", "set_string", "set_list", "set_sensitive", "set_wo"] {
-            self.doubt = self.doubt.take().or_else(|| release.values.doubt_at(kind));
+            self.uncertainty = self.uncertainty.take().or_else(|| release.values.uncertainty_at(kind));
             for setting in release.values.all(kind) {
                 let Some(name) = setting.text_at("name") else {
                     self.is_complete = false;
@@ -155,7 +155,7 @@ impl Layers {
                     None if text == "null" => Value::from(&serde_json::Value::Null),
                     None => value,
                 };
-                self.values.set(&name, objects::node(&value, &release.place));
+                self.values.set(&name, objects::node(&value, &release.location));
             }
         }
     }

@@ -54,12 +54,12 @@ impl Values {
             "path": "/v1/sys/metrics", "params": { "format": ["prometheus"] },
             "interval": "30s", "scrapeTimeout": "10s", "tlsConfig": { "insecureSkipVerify": true },
         });
-        let own = if self.chart.product == Product::OpenBao {
+        let keys = if self.chart.product == Product::OpenBao {
             "port scheme bearerTokenFile"
         } else {
             "metricRelabelings"
         };
-        for name in own.split(' ').chain(["interval", "scrapeTimeout", "tlsConfig", "authorization"]) {
+        for name in keys.split(' ').chain(["interval", "scrapeTimeout", "tlsConfig", "authorization"]) {
             endpoint[name] = value(name, endpoint[name].clone());
         }
         let spec =
@@ -157,7 +157,7 @@ impl Values {
         let mut all = Vec::new();
         if self.is_on("server.serviceAccount.create") {
             let account = json!({ "kind": "ServiceAccount", "metadata": { "name": self.account() } });
-            all.push(Node::from_json(&account, &self.root.place_of(key)));
+            all.push(Node::from_json(&account, &self.root.location_of(key)));
         }
         if self.is_ha() && self.is_on("server.serviceAccount.serviceDiscovery.enabled") {
             let rule = json!({ "apiGroups": ["*"], "resources": ["pods"], "verbs": ["get", "patch"] });

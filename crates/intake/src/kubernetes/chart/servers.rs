@@ -38,11 +38,11 @@ impl Values {
 
     fn configuration(&self) -> Source {
         let key = self.configuration_key();
-        let place = self.root.place_of(key);
+        let location = self.root.location_of(key);
         if let Some(given) = self.root.at(key)
             && self.has(key)
         {
-            let as_json = || Source::implied(&place, format!("{:#}\n", given.to_json()));
+            let as_json = || Source::implied(&location, format!("{:#}\n", given.to_json()));
             let source = given.as_source().map_or_else(as_json, |text| self.render(text));
             return Source { text: stand_ins::fill(&source.text), ..source };
         }
@@ -57,7 +57,7 @@ impl Values {
         };
         let listener = "tls_disable = 1\n  address = \"[::]:8200\"\n  cluster_address = \"[::]:8201\"";
         Source::implied(
-            &place,
+            &location,
             format!("ui = true\nlistener \"tcp\" {{\n  {listener}\n}}\nstorage {storage}"),
         )
     }
@@ -71,8 +71,9 @@ impl Values {
     pub(super) fn config_map(&self) -> Node {
         let outline = json!({ "data": { ADDED_FILE: "disable_mlock = true\n" } });
         let mut map = self.object("ConfigMap", "-config", self.configuration_key(), outline);
-        let place = map.place.clone();
-        map.entry("data", &place).entry(FILE, &place).value = yaml_tree::Value::Text(self.configuration());
+        let location = map.location.clone();
+        map.entry("data", &location).entry(FILE, &location).value =
+            yaml_tree::Value::Text(self.configuration());
         map
     }
 
@@ -100,7 +101,7 @@ impl Values {
         });
         let mut set = self.object("StatefulSet", "", "server", json!({ "spec": spec }));
         let mut put = |field: &str, outline: Value, key: &str| {
-            set.set(field, build(&outline, &self.root, &self.root.place_of(key)));
+            set.set(field, build(&outline, &self.root, &self.root.location_of(key)));
         };
         put(
             "spec.replicas",
@@ -201,8 +202,8 @@ impl Values {
         let value = |key: &str| format!("=server.{name}Probe.{key}");
         let request =
             json!({ "path": value("path"), "port": value("port"), "scheme": self.scheme().to_uppercase() });
-        let mut probe =
-            command.map_or(json!({ "httpGet": request }), |words| json!({ "exec": { "command": words } }));
+        let mut probe = command
+            .map_or(json!({ "httpGet": request }), |command| json!({ "exec": { "command": command } }));
         for key in
             ["initialDelaySeconds", "periodSeconds", "timeoutSeconds", "failureThreshold", "successThreshold"]
         {
@@ -257,7 +258,7 @@ impl Values {
         let [plain, secret] =
             ["extraEnvironmentVars", "extraSecretEnvironmentVars"].map(|key| format!("{part}.{key}"));
         let of_plain = self.root.entries_at(&plain).iter().map(|(name, node)| {
-            let value = self.or(&format!("{plain}.{name}"), node.words().into());
+            let value = self.or(&format!("{plain}.{name}"), node.plain_text().into());
             json!({ "name": name.replace('.', "_").to_uppercase(), "value": value })
         });
         let of_secrets = self.root.list(&secret).iter().map(|item| {

@@ -5,7 +5,7 @@ use crate::go_template;
 use crate::kubernetes::objects::{UNKNOWN, build, is_empty, is_unevaluated};
 use crate::kubernetes::stand_ins::UNDECIDED;
 use crate::yaml_tree::{self, Node};
-use crate::{Fact, Place, Source};
+use crate::{Fact, Source, SourceLocation};
 use serde_json::{Value, json};
 use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
@@ -50,7 +50,7 @@ pub struct HelmRelease {
     pub namespace: Option<String>,
     /// The merged values, without the chart's defaults.
     pub values: Node,
-    pub place: Place,
+    pub location: SourceLocation,
     /// Why some values are not seen, as a clause.
     pub hidden_values: Option<String>,
 }
@@ -149,7 +149,7 @@ impl Values {
         let hidden =
             hidden.filter(|path| !["server.image.repository", "snapshotAgent.schedule"].contains(path));
         if hidden.is_some() || self.root.at(key).is_none() {
-            self.root.set(key, Node::from_json(default, &self.root.place_of(key)));
+            self.root.set(key, Node::from_json(default, &self.root.location_of(key)));
         }
         self.unevaluated.extend(hidden.map(str::to_owned));
     }
@@ -161,17 +161,17 @@ impl Values {
             Ok(mut documents) if !source.text.contains(UNDECIDED) => {
                 documents.pop().map_or(yaml_tree::Value::Null, |document| document.value)
             }
-            _ => Node::from_text(UNKNOWN, &node.place).value,
+            _ => Node::from_text(UNKNOWN, &node.location).value,
         };
-        Some(Node { place: node.place.clone(), value })
+        Some(Node { location: node.location.clone(), value })
     }
 
     pub fn render(&self, source: &Source) -> Source {
         let product = self.chart.product.name();
         let namespace = self.namespace.as_deref().unwrap_or(UNKNOWN);
-        let place = &self.root.place;
+        let location = &self.root.location;
         let root = json!({ "Release": { "Name": self.instance, "Namespace": namespace }, "Chart": { "Name": product } });
-        let mut root = Node::from_json(&root, place);
+        let mut root = Node::from_json(&root, location);
         root.set("Values", self.root.clone());
         let names = [
             ("name", &*self.name),
@@ -181,7 +181,7 @@ impl Values {
         ];
         let templates = Value::from_iter(names.map(|(name, text)| (format!("{product}.{name}"), text)));
         let chart =
-            go_template::Chart { templates: &Node::from_json(&templates, place), sections: &SECTIONS };
+            go_template::Chart { templates: &Node::from_json(&templates, location), sections: &SECTIONS };
         let mut rendered = go_template::render_in(Some(&chart), source, &root);
         if rendered.gap.is_some() {
             rendered.source.text.insert_str(0, UNDECIDED);
@@ -248,7 +248,7 @@ impl Values {
         outline["kind"] = kind.into();
         outline["metadata"]["name"] = format!("{}{suffix}", self.full_name).into();
         outline["metadata"]["namespace"] = json!(self.namespace);
-        build(&outline, &self.root, &self.root.place_of(key))
+        build(&outline, &self.root, &self.root.location_of(key))
     }
 }
 

@@ -77,12 +77,12 @@ fn pairs(map: &Value) -> Result<Vec<(Value, Value)>, Error> {
 }
 
 #[expect(clippy::needless_pass_by_value, reason = "minijinja passes options so")]
-fn combine(own: &Value, other: &Value, options: Kwargs) -> Result<Value, Error> {
+fn combine(operand: &Value, other: &Value, options: Kwargs) -> Result<Value, Error> {
     let is_recursive = options.get::<Option<bool>>("recursive")?.unwrap_or(false);
     options.assert_all_used()?;
-    let mut all = pairs(own)?;
+    let mut all = pairs(operand)?;
     for (key, value) in pairs(other)? {
-        let earlier = own.get_item(&key)?;
+        let earlier = operand.get_item(&key)?;
         let merges = is_recursive && earlier.kind() == ValueKind::Map && value.kind() == ValueKind::Map;
         all.push((key, if merges { combine(&earlier, &value, options.clone())? } else { value }));
     }
@@ -111,11 +111,11 @@ fn regex_replace(text: &str, pattern: &str, replacement: Option<&str>) -> Result
     Ok(regex(pattern)?.replace_all(text, &*replacement).into_owned())
 }
 
-fn version(own: &Value, other: &Value, operator: &str) -> Result<bool, Error> {
+fn version(operand: &Value, other: &Value, operator: &str) -> Result<bool, Error> {
     let numbers = |version: &Value| -> Result<Vec<u64>, Error> {
         version.to_string().split('.').map(|number| number.parse().map_err(|_| invalid())).collect()
     };
-    let order = numbers(own)?.cmp(&numbers(other)?);
+    let order = numbers(operand)?.cmp(&numbers(other)?);
     Ok(match operator {
         "<" | "lt" => order.is_lt(),
         "<=" | "le" => order.is_le(),

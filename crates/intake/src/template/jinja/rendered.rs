@@ -6,12 +6,12 @@ use crate::budget::Budget;
 use crate::lists::retain_distinct;
 use crate::server::ServerText;
 use crate::template::stand_ins::{GAP, UNKNOWN, fill};
-use crate::{Placed, Source};
+use crate::{Located, Source};
 use minijinja::OutputSpanKind;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_input::Hcl;
 
-struct Line {
+struct RenderedLine {
     text: String,
     template: String,
     number: usize,
@@ -20,7 +20,7 @@ struct Line {
 pub struct Rendered {
     /// The templates, by the names under which they are included.
     templates: BTreeMap<String, Source>,
-    lines: Vec<Line>,
+    lines: Vec<RenderedLine>,
     notes: Notes,
 }
 
@@ -36,12 +36,12 @@ pub fn render(source: &Source, scope: &Scope, includable: &[(String, &Source)]) 
 }
 
 /// A line comes from where its first visible character does.
-fn lines(Output { text, spans, .. }: &Output) -> Vec<Line> {
-    let mut lines = Vec::<Line>::new();
+fn lines(Output { text, spans, .. }: &Output) -> Vec<RenderedLine> {
+    let mut lines = Vec::<RenderedLine>::new();
     for span in spans {
         for (index, piece) in text[span.output_range()].split_inclusive('\n').enumerate() {
             let number = span.line() + if span.kind() == OutputSpanKind::Raw { index } else { 0 };
-            let line = |text| Line { text, template: span.name().to_owned(), number };
+            let line = |text| RenderedLine { text, template: span.name().to_owned(), number };
             match lines.last_mut().filter(|last| !last.text.ends_with('\n')) {
                 Some(last) if last.text.trim().is_empty() => *last = line(last.text.clone() + piece),
                 Some(last) => last.text += piece,
@@ -55,8 +55,11 @@ fn lines(Output { text, spans, .. }: &Output) -> Vec<Line> {
 impl Rendered {
     /// A text that is no template.
     pub fn verbatim(source: &Source) -> Self {
-        let line =
-            |(number, text): (_, &str)| Line { text: text.to_owned(), template: MAIN.to_owned(), number };
+        let line = |(number, text): (_, &str)| RenderedLine {
+            text: text.to_owned(),
+            template: MAIN.to_owned(),
+            number,
+        };
         Self {
             templates: [(MAIN.to_owned(), source.clone())].into(),
             lines: (1..).zip(source.text.split_inclusive('\n')).map(line).collect(),
@@ -123,7 +126,7 @@ impl Rendered {
     }
 
     /// A line of the template that writes nothing is left empty, by which fixes know where blocks end.
-    fn joined<'l>(&self, name: &str, lines: impl Iterator<Item = &'l Line>) -> Source {
+    fn joined<'l>(&self, name: &str, lines: impl Iterator<Item = &'l RenderedLine>) -> Source {
         let template = &self.templates[name];
         let mut source = template.clone();
         let mut texts = Vec::<&str>::new();
@@ -145,7 +148,7 @@ impl Rendered {
         texts.resize(numbers.len(), "");
         source.text = texts.join("\n");
         if !source.is_editable || !numbers.iter().copied().eq(1..=numbers.len()) {
-            source.origins = numbers.into_iter().map(|number| template.place(number)).collect();
+            source.origins = numbers.into_iter().map(|number| template.location(number)).collect();
         }
         source
     }
@@ -153,20 +156,20 @@ impl Rendered {
     fn filled(&self, name: &str, source: Source) -> ServerText {
         let text = source.text.clone();
         let mut result = ServerText::plain(source);
-        let place = |block: &Block| self.templates[&block.template].place(*block.lines.start());
+        let location = |block: &Block| self.templates[&block.template].location(*block.lines.start());
         for (number, line) in (1..).zip(text.lines()).filter(|(_, line)| line.contains(GUESSED)) {
             result.guessed_lines.insert(number);
             result.is_uncertain |= line.trim_start().starts_with(GUESSED);
         }
         if name == MAIN {
             let undecided = self.notes.undecided.iter();
-            result.assumptions.extend(undecided.map(|(block, what)| format!("{}: {what}.", place(block))));
+            result.assumptions.extend(undecided.map(|(block, what)| format!("{}: {what}.", location(block))));
             result.is_uncertain |= !self.notes.undecided.is_empty();
             result.includes.clone_from(&self.notes.missing_includes);
             let joins = |block| self.text_of(block).any(|line| line.contains("leader_api_addr"));
             let peers = self.notes.loops.iter().rfind(|(block, length)| *length > 0 && joins(block));
             result.peers = peers.and_then(|(block, length)| {
-                Some(Placed { value: u8::try_from(*length).ok()?, place: place(block) })
+                Some(Located { value: u8::try_from(*length).ok()?, location: location(block) })
             });
         }
         fill(&text.replace(GUESSED, ""), &mut result);

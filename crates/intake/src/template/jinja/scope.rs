@@ -4,7 +4,7 @@ use super::filters::ENVIRONMENT;
 use super::instrument::{CODE_BYTES_MAX, sole_expression};
 use super::run::{GUESSED, Output, run};
 use super::value::{Touched, guess, inside_guess, rebuilt, unknown};
-use crate::Place;
+use crate::SourceLocation;
 use crate::budget::{Budget, ITEM_STEPS};
 use minijinja::value::{Enumerator, Object};
 use minijinja::{State, Value};
@@ -19,7 +19,7 @@ const CHOICES: [&str; 6] = ["if", "or", "and", "ternary", "select", "selectattr"
 #[derive(Clone)]
 pub struct Variable {
     pub value: Value,
-    pub place: Option<Place>,
+    pub location: Option<SourceLocation>,
 }
 
 #[derive(Clone, Default)]
@@ -43,7 +43,7 @@ impl Layer {
     }
 
     pub fn of<'n>(values: impl IntoIterator<Item = (&'n str, Value)>) -> Self {
-        let variable = |(name, value): (&str, _)| (name.to_owned(), Variable { value, place: None });
+        let variable = |(name, value): (&str, _)| (name.to_owned(), Variable { value, location: None });
         Self::new(values.into_iter().map(variable))
     }
 
@@ -95,8 +95,8 @@ impl Scope {
     }
 
     /// Where the variable gets the value that holds.
-    pub fn place(&self, name: &str) -> Option<Place> {
-        self.0.iter().rev().find_map(|layer| layer.variables.get(name))?.place.clone()
+    pub fn location(&self, name: &str) -> Option<SourceLocation> {
+        self.0.iter().rev().find_map(|layer| layer.variables.get(name))?.location.clone()
     }
 
     pub fn get(&self, name: &str) -> Value {
@@ -118,8 +118,8 @@ impl Scope {
 
     /// A variable that refers to itself is unknown.
     fn value_of(&self, variable: &Variable) -> Value {
-        let expand = || match &variable.place {
-            Some(place) => Budget::for_file(&place.file, || self.expand(&variable.value)),
+        let expand = || match &variable.location {
+            Some(location) => Budget::for_file(&location.file, || self.expand(&variable.value)),
             None => self.expand(&variable.value),
         };
         Budget::without_cycle(std::ptr::from_ref(variable), || Budget::nested(1, expand))

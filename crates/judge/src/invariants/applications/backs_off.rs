@@ -13,7 +13,7 @@ const FAILURES_PER_S_MAX: f64 = 10.0;
 const ATTEMPTS_MAX: f64 = 4.0;
 
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "none of its requests failed", law)
+    judge(facts, "none of its requests failed", invariant)
 }
 
 /// Polling the state of a node loads it too, whatever it responds.
@@ -22,7 +22,7 @@ fn is_futile(life: &Life, sent: &Requests) -> bool {
         || sent.request.is_about_node() && life.outages_in(sent.sent_ms..sent.sent_ms).next().is_some()
 }
 
-fn law(life: &Life, found: &mut Findings) {
+fn invariant(life: &Life, found: &mut Findings) {
     let rate_from = |from_ms: f64| {
         let failed = life.requests_in(&(from_ms..from_ms + WINDOW_S * 1e3)).filter(|it| is_futile(life, it));
         failed.map(|it| f64::from(it.count)).sum::<f64>() / WINDOW_S

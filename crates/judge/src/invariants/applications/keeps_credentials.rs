@@ -16,7 +16,7 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "no renewal met a fault; add `aim: lease-renewal` to one, and shorten the TTLs", law)
+    judge(facts, "no renewal met a fault; add `aim: lease-renewal` to one, and shorten the TTLs", invariant)
 }
 
 /// A time without a valid credential from one source.
@@ -80,7 +80,7 @@ fn missed_aims<'f>(life: &Life<'f>) -> Vec<&'f str> {
     aimed.filter(|(fault, _)| !has_met(fault.requested_ms)).map(|(fault, _)| &*fault.id).collect()
 }
 
-fn law(life: &Life, found: &mut Findings) {
+fn invariant(life: &Life, found: &mut Findings) {
     let mut longest_ms = 0.0_f64;
     let mut unnoticed_ms = 0.0_f64;
     for process in &life.processes {
@@ -269,7 +269,9 @@ pub fn lanes(facts: &Facts) -> Vec<CredentialLane> {
         for (source, all) in life.sources(&(0.0..life.end_ms())) {
             let lapses_ms =
                 life.processes.iter().flat_map(|process| match life.sources(&process.ms).get(source) {
-                    Some(own) => lapses(&life, own, process).into_iter().map(|lapse| lapse.ms).collect(),
+                    Some(credential) => {
+                        lapses(&life, credential, process).into_iter().map(|lapse| lapse.ms).collect()
+                    }
                     None => Vec::from([process.ms.clone()]),
                 });
             let failed = life

@@ -12,10 +12,10 @@ use vaultquake_model::{FaultKind, ViolationCode as Code, counted};
 const REACTS_WITHIN_MS: f64 = 5_000.0;
 
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "it never needed a second login; one that uses only VAULT_TOKEN cannot be judged", law)
+    judge(facts, "it never needed a second login; one that uses only VAULT_TOKEN cannot be judged", invariant)
 }
 
-fn law(life: &Life, found: &mut Findings) {
+fn invariant(life: &Life, found: &mut Findings) {
     let ends = || life.credentials.iter().filter(|held| held.is_of_login()).map(|held| held.end);
     let has_revocation = life.facts.faults.iter().any(|fault| fault.kind == FaultKind::RevokeLogins);
     if has_revocation

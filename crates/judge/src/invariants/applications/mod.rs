@@ -49,7 +49,7 @@ impl Findings {
 fn judge(facts: &Facts, untested: &str, law: fn(&Life, &mut Findings)) -> Checked {
     let mut checked = 0;
     let mut violations = Vec::new();
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let mut notes = Vec::new();
     for life in Life::all(facts) {
         let mut found = Findings::default();
@@ -62,9 +62,10 @@ fn judge(facts: &Facts, untested: &str, law: fn(&Life, &mut Findings)) -> Checke
             false => law(&life, &mut found),
         }
         let is_untested = found.tested == 0 && found.violations.is_empty();
-        let doubt = found.undecided.or(is_untested.then(|| format!("was not put to the test: {untested}")));
+        let uncertainty =
+            found.undecided.or(is_untested.then(|| format!("was not put to the test: {untested}")));
         checked += found.tested.max(found.violations.len() as u64);
-        doubts.extend(doubt.map(|what| format!("{id} {what}")));
+        uncertainties.extend(uncertainty.map(|what| format!("{id} {what}")));
         notes.extend(found.note.map(|what| format!("{id} {what}")));
         violations.extend(
             found
@@ -73,6 +74,7 @@ fn judge(facts: &Facts, untested: &str, law: fn(&Life, &mut Findings)) -> Checke
                 .map(|(code, what, evidence)| violation(code, format!("{id} {what}"), evidence)),
         );
     }
-    let coverage = if doubts.is_empty() && checked > 0 { Verdict::Pass } else { Verdict::Inconclusive };
-    Checked { checked, coverage, note: sentences(doubts.into_iter().chain(notes)), violations }
+    let coverage =
+        if uncertainties.is_empty() && checked > 0 { Verdict::Pass } else { Verdict::Inconclusive };
+    Checked { checked, coverage, note: sentences(uncertainties.into_iter().chain(notes)), violations }
 }

@@ -14,10 +14,10 @@ use vaultquake_model::ViolationCode as Code;
 const EXCESSES_MIN: usize = 4;
 
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "no token or lease reached its TTL", law)
+    judge(facts, "no token or lease reached its TTL", invariant)
 }
 
-fn law(life: &Life, found: &mut Findings) {
+fn invariant(life: &Life, found: &mut Findings) {
     for process in &life.processes {
         for (source, all) in life.sources(&process.ms) {
             let first = all[0];

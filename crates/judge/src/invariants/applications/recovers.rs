@@ -14,10 +14,10 @@ const REGULAR: (usize, f64) = (3, 5_000.0);
 const HANG_MS: f64 = 5_000.0;
 
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "no request or health check followed an outage; raise `recovery.hold`", law)
+    judge(facts, "no request or health check followed an outage; raise `recovery.hold`", invariant)
 }
 
-fn law(life: &Life, found: &mut Findings) {
+fn invariant(life: &Life, found: &mut Findings) {
     let with_valid_token = life.requests.iter().filter(|it| life.ended_token(it).is_none());
     if let Some(missing) = RecordedRequest::missing(with_valid_token.map(|it| it.request)) {
         found.undecided = Some(format!("lacks something, because {missing}"));

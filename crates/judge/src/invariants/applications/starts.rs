@@ -13,7 +13,7 @@ use vaultquake_model::ViolationCode as Code;
 const START_MS: f64 = 3_000.0;
 
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "it was not started during an outage; add `aim: start` to a fault", law)
+    judge(facts, "it was not started during an outage; add `aim: start` to a fault", invariant)
 }
 
 /// How long its first start took.
@@ -40,7 +40,7 @@ fn works_from_ms(life: &Life, ms: &Range<f64>) -> Result<f64, String> {
     Ok(t_ms)
 }
 
-fn law(life: &Life, found: &mut Findings) {
+fn invariant(life: &Life, found: &mut Findings) {
     for process in life.processes.iter().filter(|process| process.during_fault) {
         let start_ms = process.ms.start;
         let works = works_from_ms(life, &(start_ms..life.end_ms()));

@@ -98,16 +98,16 @@ impl DamagedFile<'_> {
     }
 
     /// The outcome of a probe that has no result.
-    fn skipped(&self, wanted: DamageProbe, what: &str) -> Outcome<'static> {
+    fn skipped(&self, wanted: DamageProbe, what: &str) -> DamageOutcome<'static> {
         let reason = self.events().find_map(|event| match event {
             DamageEvent::Skipped { probe, reason } if *probe == wanted => Some(reason.as_str()),
             _ => None,
         });
-        Outcome::Undecided(format!("{what}: {}", reason.unwrap_or("the fault did not get that far")))
+        DamageOutcome::Undecided(format!("{what}: {}", reason.unwrap_or("the fault did not get that far")))
     }
 }
 
-enum Outcome<'f> {
+enum DamageOutcome<'f> {
     Held(String),
     Undecided(String),
     Violated(Code, String, &'f Entry),
@@ -115,35 +115,35 @@ enum Outcome<'f> {
 
 fn check_each(
     files: Vec<DamagedFile>,
-    judge: impl for<'f> Fn(&'f DamagedFile) -> Vec<Outcome<'f>>,
+    judge: impl for<'f> Fn(&'f DamagedFile) -> Vec<DamageOutcome<'f>>,
 ) -> Checked {
     /// A long run has hundreds of faults.
     const NOTES_MAX: usize = 8;
     let mut notes = Vec::new();
-    let mut doubts = Vec::new();
+    let mut uncertainties = Vec::new();
     let mut violations = Vec::new();
     for file in files {
         let about = |text| format!("{} of {} ({}): {text}", file.damage(), file.node, file.fault.id);
         for outcome in judge(&file) {
             match outcome {
-                Outcome::Held(text) => notes.push(about(text)),
-                Outcome::Undecided(text) => doubts.push(about(text)),
-                Outcome::Violated(code, text, entry) => {
+                DamageOutcome::Held(text) => notes.push(about(text)),
+                DamageOutcome::Undecided(text) => uncertainties.push(about(text)),
+                DamageOutcome::Violated(code, text, entry) => {
                     violations.push(violation(code, about(text), vec![line(file.records[0].0), line(entry)]))
                 }
             }
         }
     }
     let checked = (notes.len() + violations.len()) as u64;
-    if checked == 0 && doubts.is_empty() {
-        doubts.push("no file was damaged".to_owned());
+    if checked == 0 && uncertainties.is_empty() {
+        uncertainties.push("no file was damaged".to_owned());
     }
-    let coverage = if doubts.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
-    let more = super::not_listed("notes", (doubts.len() + notes.len()).saturating_sub(NOTES_MAX));
+    let coverage = if uncertainties.is_empty() { Verdict::Pass } else { Verdict::Inconclusive };
+    let more = super::not_listed("notes", (uncertainties.len() + notes.len()).saturating_sub(NOTES_MAX));
     Checked {
         checked,
         coverage,
-        note: sentences(doubts.into_iter().chain(notes).take(NOTES_MAX).chain(more)),
+        note: sentences(uncertainties.into_iter().chain(notes).take(NOTES_MAX).chain(more)),
         violations,
     }
 }

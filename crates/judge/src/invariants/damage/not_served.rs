@@ -2,7 +2,7 @@
 //!
 //! A correct response of a follower proves nothing, because it may have forwarded the request.
 
-use super::{Checked, Outcome, check_each, damaged_files};
+use super::{Checked, DamageOutcome, check_each, damaged_files};
 use crate::facts::Facts;
 use vaultquake_model::{DamageEvent, DamageProbe, SecretRead, ViolationCode as Code};
 
@@ -14,7 +14,7 @@ pub fn has_data(_: &Facts) -> bool {
 pub fn check(facts: &Facts) -> Checked {
     check_each(damaged_files(facts), |file| {
         if file.has_exited() {
-            return vec![Outcome::Held("the server exits, so it serves nothing".to_owned())];
+            return vec![DamageOutcome::Held("the server exits, so it serves nothing".to_owned())];
         }
         let reads = file.records.iter().filter_map(|(entry, record)| {
             let DamageEvent::Read { is_leader, outcome, .. } = &record.event else { return None };
@@ -22,14 +22,16 @@ pub fn check(facts: &Facts) -> Checked {
             let returns = |what: &str| format!("as {role}, {} returns {what}", record.node);
             Some(match outcome {
                 SecretRead::Correct if !is_leader => return None,
-                SecretRead::Correct => Outcome::Held(returns("the correct secret")),
+                SecretRead::Correct => DamageOutcome::Held(returns("the correct secret")),
                 SecretRead::WrongValue => {
-                    Outcome::Violated(Code::WrongDataServed, returns("a wrong value"), entry)
+                    DamageOutcome::Violated(Code::WrongDataServed, returns("a wrong value"), entry)
                 }
-                SecretRead::NotFound => {
-                    Outcome::Violated(Code::WrongDataServed, returns("404 for a secret that exists"), entry)
-                }
-                SecretRead::Error { status, message } => Outcome::Violated(
+                SecretRead::NotFound => DamageOutcome::Violated(
+                    Code::WrongDataServed,
+                    returns("404 for a secret that exists"),
+                    entry,
+                ),
+                SecretRead::Error { status, message } => DamageOutcome::Violated(
                     Code::DamagedSecretUnreadable,
                     returns(&format!("{status} instead of the secret: {message}")),
                     entry,

@@ -1,6 +1,6 @@
 //! `damage-noticed`: an operator can see a damaged file before a client meets it.
 
-use super::{Checked, Outcome, check_each, records, with_failed_disks};
+use super::{Checked, DamageOutcome, check_each, records, with_failed_disks};
 use crate::facts::Facts;
 use vaultquake_model::{DamageProbe, Symptom, ViolationCode as Code};
 
@@ -18,19 +18,21 @@ pub fn check(facts: &Facts) -> Checked {
                     "{after_s:.0} s later the node runs, passes its health check, is healthy in autopilot \
                      and has logged no damage"
                 );
-                Outcome::Violated(Code::DamageUnnoticed, text, entry)
+                DamageOutcome::Violated(Code::DamageUnnoticed, text, entry)
             }
-            Some((entry, [])) => {
-                Outcome::Violated(Code::DamagedSnapshotAccepted, "its restore was accepted".to_owned(), entry)
-            }
+            Some((entry, [])) => DamageOutcome::Violated(
+                Code::DamagedSnapshotAccepted,
+                "its restore was accepted".to_owned(),
+                entry,
+            ),
             Some((_, symptoms)) => {
                 let text = symptoms.iter().map(describe).collect::<Vec<_>>().join(", ");
                 let may_be_slow = symptoms
                     .iter()
                     .all(|it| matches!(it, Symptom::HealthCheckFailed(_) | Symptom::UnhealthyInAutopilot));
                 match facts.host_overload().filter(|_| may_be_slow) {
-                    Some(why) => Outcome::Undecided(format!("{text}, but {why}")),
-                    None => Outcome::Held(text),
+                    Some(why) => DamageOutcome::Undecided(format!("{text}, but {why}")),
+                    None => DamageOutcome::Held(text),
                 }
             }
         }]

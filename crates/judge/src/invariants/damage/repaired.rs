@@ -1,7 +1,7 @@
 //! `damage-repaired`: a damaged node that is removed from Raft, wiped and joined again has the intact secret
 //! on its disk.
 
-use super::{Checked, DamagedFile, Outcome, check_each, damaged_files};
+use super::{Checked, DamageOutcome, DamagedFile, check_each, damaged_files};
 use crate::facts::Facts;
 use vaultquake_model::{DamageEvent, Repair, ViolationCode as Code};
 
@@ -18,11 +18,11 @@ pub fn check(facts: &Facts) -> Checked {
         let repairs = file.records.iter().filter_map(|(entry, record)| {
             let node = &record.node;
             Some(match &record.event {
-                DamageEvent::Repaired { is_intact: true, took_ms } => Outcome::Held(format!(
+                DamageEvent::Repaired { is_intact: true, took_ms } => DamageOutcome::Held(format!(
                     "{node} is an intact voter after a repair of {:.1} s",
                     took_ms / 1e3
                 )),
-                DamageEvent::Repaired { .. } => Outcome::Violated(
+                DamageEvent::Repaired { .. } => DamageOutcome::Violated(
                     Code::DamagedAfterRepair,
                     format!("{node} lacks the intact secret after its repair"),
                     entry,
@@ -31,8 +31,10 @@ pub fn check(facts: &Facts) -> Checked {
                     let text = format!("the repair of {node} failed: {error}");
                     let other = facts.others_felt_in(file.fault, file.fault.requested_ms, entry.t_ms).next();
                     match other {
-                        Some(other) => Outcome::Undecided(format!("{text}, while {} went on", other.id)),
-                        None => Outcome::Violated(Code::RepairFailed, text, entry),
+                        Some(other) => {
+                            DamageOutcome::Undecided(format!("{text}, while {} went on", other.id))
+                        }
+                        None => DamageOutcome::Violated(Code::RepairFailed, text, entry),
                     }
                 }
                 _ => return None,
@@ -40,7 +42,7 @@ pub fn check(facts: &Facts) -> Checked {
         });
         let mut outcomes: Vec<_> = repairs.collect();
         if needs_repair(file) && (outcomes.is_empty() || file.fault.healed.is_none()) {
-            outcomes.push(Outcome::Undecided("the repair was not completed".to_owned()));
+            outcomes.push(DamageOutcome::Undecided("the repair was not completed".to_owned()));
         }
         outcomes
     })

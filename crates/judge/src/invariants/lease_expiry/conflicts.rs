@@ -26,10 +26,10 @@ impl<'f> Conflicts<'f> {
     /// due. The history has no ids of leases, so each conflict is used only once.
     pub fn take_retry_ms(&mut self, subject: &str, end_ms: f64, until_ms: f64) -> Option<f64> {
         let path = format!("/creds/{}/", subject.split_once('/')?.0);
-        let place = self
+        let index = self
             .0
             .iter()
             .position(|(t_ms, line)| (end_ms..until_ms).contains(t_ms) && line.contains(&path))?;
-        Some(self.0.remove(place).0 + RETRY_MAX_MS)
+        Some(self.0.remove(index).0 + RETRY_MAX_MS)
     }
 }

@@ -7,7 +7,7 @@ use vaultquake_model::{Entry, Event};
 
 /// A change that is seen for the first time. The look that ended at `t_ms` shows it, and the one that began
 /// at `previous_ms` does not.
-pub(super) struct Seen<'f> {
+pub(super) struct RoleChange<'f> {
     pub previous_ms: f64,
     pub t_ms: f64,
     pub entry: &'f Entry,
@@ -16,8 +16,8 @@ pub(super) struct Seen<'f> {
 /// One role.
 pub(super) struct Track<'f> {
     user: &'f str,
-    pub appeared: Seen<'f>,
-    pub gone: Option<Seen<'f>>,
+    pub appeared: RoleChange<'f>,
+    pub gone: Option<RoleChange<'f>>,
 }
 
 pub(super) struct Watch<'f> {
@@ -42,7 +42,7 @@ impl<'f> Watch<'f> {
                 }
                 Event::DatabaseWatch { reachable: false, previous_ms, .. } => away_from = Some(*previous_ms),
                 Event::DatabaseRoles { previous_ms, appeared, gone } => {
-                    let seen = || Seen { previous_ms: *previous_ms, t_ms, entry };
+                    let seen = || RoleChange { previous_ms: *previous_ms, t_ms, entry };
                     for user in appeared {
                         watch.tracks.insert(user, Track { user, appeared: seen(), gone: None });
                     }

@@ -95,7 +95,7 @@ impl<'f> Grace<'f> {
     /// The same, plus two times that may explain a delay: the duration of other requests at that moment, and
     /// the time for which the machine held up the control probe between the end and `alive_ms`, when the role
     /// was last seen. The control probe uses no server.
-    pub fn until_in_doubt_ms(&self, end_ms: f64, alive_ms: f64) -> f64 {
+    pub fn until_uncertain_ms(&self, end_ms: f64, alive_ms: f64) -> f64 {
         let busy = Contamination::of(self.control, end_ms, alive_ms, DEFAULT_CONTAMINATION_MS);
         let until_ms = self.until_ms(end_ms);
         until_ms + self.queue_ms(until_ms - GRACE_MS) + busy.bad_ms.min(BUSY_MS_MAX)

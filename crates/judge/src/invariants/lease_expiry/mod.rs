@@ -58,7 +58,7 @@ type BySubject<'l> = foldhash::HashMap<&'l str, &'l Lease<'l>>;
 
 /// What became of the leases.
 #[derive(Default)]
-struct Tally {
+struct LeaseTally {
     ran_out: usize,
     revoked: usize,
     /// The lease ended through a revocation without a clear response, or through its time to live.
@@ -76,7 +76,7 @@ struct Tally {
     by_clock: ByClock,
 }
 
-impl Tally {
+impl LeaseTally {
     fn ended(&self) -> usize {
         self.ran_out + self.revoked + self.ended_somehow
     }
@@ -136,7 +136,7 @@ pub(crate) fn tolerated_stragglers(facts: &Facts) -> Option<String> {
     ))
 }
 
-fn check_and_tally(facts: &Facts) -> (Checked, Tally) {
+fn check_and_tally(facts: &Facts) -> (Checked, LeaseTally) {
     let watch = Watch::from_facts(facts);
     let operations: Vec<_> = facts.read_operations(Workload::is_of_the_database).collect();
     let operations: Vec<&Operation> = operations.iter().map(Cow::as_ref).collect();
@@ -144,7 +144,7 @@ fn check_and_tally(facts: &Facts) -> (Checked, Tally) {
     let by_subject: BySubject = leases.iter().rev().map(|lease| (lease.subject, lease)).collect();
     let ends_ms: Vec<_> = leases.iter().map(|lease| lease.must_end_ms(0.0)).collect();
     let grace = Grace::new(facts, &watch, &operations, &ends_ms);
-    let mut tally = Tally::default();
+    let mut tally = LeaseTally::default();
     let mut conflicts = Conflicts::logged_in(facts);
     let mut violations = Vec::new();
     for lease in &leases {
@@ -268,7 +268,7 @@ fn check_lease(
     watch: &Watch,
     grace: &Grace,
     conflicts: &mut Conflicts,
-    tally: &mut Tally,
+    tally: &mut LeaseTally,
 ) -> Vec<Violation> {
     let mut violations = Vec::new();
     let certain_ms =
@@ -311,7 +311,7 @@ fn check_lease(
             .is_some_and(|retry_ms| alive_ms <= grace.until_ms(retry_ms));
     if is_late && alive_ms <= grace.until_ms(delayed_ms) {
         tally.by_clock.add_late(track, alive_ms - end_ms);
-    } else if is_late && !has_conflicted && alive_ms <= grace.until_in_doubt_ms(delayed_ms, alive_ms) {
+    } else if is_late && !has_conflicted && alive_ms <= grace.until_uncertain_ms(delayed_ms, alive_ms) {
         tally.undecided += 1;
         let soon_ms = grace.until_ms(delayed_ms) + STRAGGLER_MS;
         tally.stragglers += usize::from(track.gone.as_ref().is_some_and(|gone| gone.t_ms <= soon_ms));
@@ -488,10 +488,10 @@ fn check_orphans(
         }
         let end_ms = born_ms + longest_ms;
         if let Some(alive_ms) = watch.last_alive_ms(track)
-            && alive_ms > grace.until_in_doubt_ms(end_ms, alive_ms)
+            && alive_ms > grace.until_uncertain_ms(end_ms, alive_ms)
         {
             let delay_ms = grace.delay_by_clock_ms(born_ms - SEEN_WITHIN_MS..=born_ms, end_ms);
-            if alive_ms <= grace.until_in_doubt_ms(end_ms + delay_ms, alive_ms) {
+            if alive_ms <= grace.until_uncertain_ms(end_ms + delay_ms, alive_ms) {
                 by_clock.add_late(track, alive_ms - end_ms);
                 continue;
             }
@@ -534,7 +534,7 @@ fn documented(facts: &Facts) -> String {
     format!("documented credential TTL {}, tested with {tested}", engine.default_ttl)
 }
 
-fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &Tally) -> String {
+fn note(facts: &Facts, operations: &[&Operation], leases: &[Lease], tally: &LeaseTally) -> String {
     let tried = |wanted| {
         let is =
             move |event: &Event| matches!(event, Event::CredentialsTried { worked, .. } if *worked == wanted);

@@ -335,8 +335,8 @@ fn without_a_leader_the_grace_counts_from_the_next_one() {
     assert_eq!(found(&run(&until(16_300.0), vec![], outage())).0, Verdict::Fail);
     for (each_ms, verdict) in [(80.0, Verdict::Pass), (400.0, Verdict::Fail)] {
         let mut queued = until(14_800.0);
-        for (fate, place) in queued.iter_mut().zip(0..) {
-            fate.gone = fate.gone.map(|gone| gone.max(14_800.0 + each_ms * f64::from(place)));
+        for (fate, index) in queued.iter_mut().zip(0..) {
+            fate.gone = fate.gone.map(|gone| gone.max(14_800.0 + each_ms * f64::from(index)));
         }
         assert_eq!(found(&run(&queued, vec![], outage())).0, verdict);
     }

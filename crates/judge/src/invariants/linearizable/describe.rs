@@ -38,7 +38,7 @@ pub fn summary(
 
 /// The same for a key of KV version 1, whose values have no numbers.
 pub fn clash(facts: &Facts, key: u32, accesses: &[Access], clash: &Clash) -> String {
-    let through = |place: usize| through(&facts.operation(accesses[place].at));
+    let through = |index: usize| through(&facts.operation(accesses[index].at));
     let after = |late: usize, early: usize| (accesses[late].sent_us - accesses[early].done_us) as f64 / 1e3;
     match *clash {
         Clash::NeverSent(read) => {

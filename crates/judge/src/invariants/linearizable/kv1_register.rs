@@ -69,13 +69,13 @@ impl Span {
         self.shown_us < self.asked_us
     }
 
-    fn add(&mut self, place: usize, access: &Access) {
+    fn add(&mut self, index: usize, access: &Access) {
         if access.done_us < self.shown_us {
-            self.shown = Some(place);
+            self.shown = Some(index);
             self.shown_us = access.done_us;
         }
         if access.sent_us > self.asked_us || self.asked.is_none() {
-            self.asked = Some(place);
+            self.asked = Some(index);
             self.asked_us = access.sent_us;
         }
     }
@@ -86,15 +86,15 @@ fn spans(accesses: &[Access]) -> Result<Vec<(Option<u64>, Span)>, Clash> {
     let mut nothing = Span { write: None, shown: None, shown_us: 0, asked: None, asked_us: 0 };
     let mut spans: HashMap<u64, Span> = HashMap::default();
     let mut refused: HashMap<u64, usize> = HashMap::default();
-    for (place, access) in accesses.iter().enumerate() {
+    for (index, access) in accesses.iter().enumerate() {
         match access.kind {
             AccessKind::Write(value) => {
                 let mut span =
-                    Span { write: Some(place), shown: None, shown_us: OPEN, asked: None, asked_us: 0 };
-                span.add(place, access);
+                    Span { write: Some(index), shown: None, shown_us: OPEN, asked: None, asked_us: 0 };
+                span.add(index, access);
                 spans.insert(value, span);
             }
-            AccessKind::Refused(value) => drop(refused.insert(value, place)),
+            AccessKind::Refused(value) => drop(refused.insert(value, index)),
             AccessKind::Read(_) | AccessKind::ReadNone => {}
         }
     }
@@ -152,7 +152,7 @@ pub fn settle(accesses: &mut Vec<Access>, recurs: impl Fn(u64) -> bool) -> Optio
         with_rival.flat_map(|span| [span.write, span.shown, span.asked]).flatten().collect();
     kept.sort_unstable();
     kept.dedup();
-    *accesses = kept.into_iter().map(|place| accesses[place]).collect();
+    *accesses = kept.into_iter().map(|index| accesses[index]).collect();
     None
 }
 
@@ -187,11 +187,11 @@ impl Clash {
                 // Often one request suffices for both.
                 let early_us = early.map_or(0, |early| accesses[early].done_us);
                 let asked = if accesses[shown].sent_us > early_us { shown } else { asked };
-                let writes = [shown, late].map(|place| write_of(accesses, place));
+                let writes = [shown, late].map(|index| write_of(accesses, index));
                 early.into_iter().chain([asked, shown, late]).chain(writes.into_iter().flatten()).collect()
             }
         };
-        proof.sort_unstable_by_key(|&place| (accesses[place].sent_us, place));
+        proof.sort_unstable_by_key(|&index| (accesses[index].sent_us, index));
         proof.dedup();
         proof
     }
@@ -203,8 +203,8 @@ impl Clash {
 }
 
 /// The write of the value that a read found.
-fn write_of(accesses: &[Access], place: usize) -> Option<usize> {
-    let AccessKind::Read(value) = accesses[place].kind else { return None };
+fn write_of(accesses: &[Access], index: usize) -> Option<usize> {
+    let AccessKind::Read(value) = accesses[index].kind else { return None };
     accesses.iter().position(|access| access.kind == AccessKind::Write(value))
 }
 

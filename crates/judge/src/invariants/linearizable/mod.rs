@@ -65,7 +65,7 @@ pub fn has_data(facts: &Facts) -> bool {
 
 /// What became of some keys.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct KeyFindings {
     history: History,
     gave_up: u64,
     /// Keys with a violation that a request which is missing from the history could explain.
@@ -75,7 +75,7 @@ pub(super) struct Found {
     violations: First<u32, Violation>,
 }
 
-impl Found {
+impl KeyFindings {
     pub fn add(&mut self, facts: &Facts, secret: &KeyHistory, is_incomplete: bool) {
         let mut pieces = Pieces::default();
         let mut accesses = Vec::<Access>::new();
@@ -134,7 +134,7 @@ impl Found {
             Some(clash) if is_incomplete && clash.may_be_a_gap_in_the_history() => self.unclear += 1,
             Some(clash) => {
                 let evidence =
-                    clash.proof(&accesses).into_iter().map(|place| line_at(facts, accesses[place].at));
+                    clash.proof(&accesses).into_iter().map(|index| line_at(facts, accesses[index].at));
                 let summary = describe::clash(facts, secret.key, &accesses, &clash);
                 self.violations
                     .push(secret.key, violation(Code::NotLinearizable, summary, evidence.collect()));
@@ -169,13 +169,13 @@ pub fn check(facts: &Facts) -> Checked {
     let is_incomplete = why_incomplete(facts).is_some();
     conclude(
         facts,
-        facts.history().by_secret(|found: &mut Found, secret| found.add(facts, secret, is_incomplete)),
+        facts.history().by_secret(|found: &mut KeyFindings, secret| found.add(facts, secret, is_incomplete)),
     )
 }
 
-pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
-    let Found { history, gave_up, unclear, retries, violations } =
-        found.into_iter().fold(Found::default(), Found::merge);
+pub(super) fn conclude(facts: &Facts, found: Vec<KeyFindings>) -> Checked {
+    let KeyFindings { history, gave_up, unclear, retries, violations } =
+        found.into_iter().fold(KeyFindings::default(), KeyFindings::merge);
     let violations = listed(violations, |_, violation| violation);
     let when = |condition: bool, text: String| if condition { text } else { String::new() };
     let last_observed_ms = history.last_observed_us as f64 / 1e3;

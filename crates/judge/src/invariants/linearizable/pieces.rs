@@ -341,12 +341,12 @@ mod tests {
     fn in_pieces(steps: &[Step], length: usize) -> (bool, usize) {
         let mut pieces = Pieces::default();
         let mut cuts = 0;
-        for (place, step) in steps.iter().enumerate() {
+        for (index, step) in steps.iter().enumerate() {
             pieces.push(*step);
-            let later = &steps[place + 1..];
+            let later = &steps[index + 1..];
             let base = pieces.piece.base;
             if let Some(future_us) = later.iter().map(|step| step.sent_us).min()
-                && place % length == 0
+                && index % length == 0
             {
                 pieces.settle(future_us, |value| later.iter().any(|step| step.value() == Some(value)));
                 cuts += usize::from(pieces.piece.base > base);

@@ -165,12 +165,12 @@ pub fn without_attempts(facts: &Facts, secret: &KeyHistory) -> Option<(Vec<Acces
         let found = clash(&accesses);
         let proof = found.map(|clash| clash.proof(&accesses)).unwrap_or_default();
         let is_involved = |op: &KeyOp| {
-            proof.iter().any(|&place| Some(accesses[place].kind) == op.value().map(AccessKind::Read))
+            proof.iter().any(|&index| Some(accesses[index].kind) == op.value().map(AccessKind::Read))
         };
-        let Some(place) = suspects.iter().position(is_involved) else {
+        let Some(index) = suspects.iter().position(is_involved) else {
             return Some((accesses, found, first?));
         };
-        let op = suspects.remove(place);
+        let op = suspects.remove(index);
         let value = op.value()?;
         accesses.retain(|access| access.kind != AccessKind::Read(value) || access.sent_us > op.done_us);
         for access in accesses.iter_mut().filter(|access| access.kind == AccessKind::Refused(value)) {
@@ -216,10 +216,10 @@ mod tests {
 
     #[test]
     fn a_write_that_made_two_versions_is_the_agents() {
-        let words = "the Agent `agent` seems to have repeated the write to key 7 that was sent at 0.1 s and \
+        let expected = "the Agent `agent` seems to have repeated the write to key 7 that was sent at 0.1 s and \
                      took 1.4 s: it made versions 2 and 3";
-        judged(&[slow(3), write(4, 4_000, 4_010)], Inconclusive, words);
-        judged(&[slow(3), valued(read(2, 500, 510), 99)], Inconclusive, words);
+        judged(&[slow(3), write(4, 4_000, 4_010)], Inconclusive, expected);
+        judged(&[slow(3), valued(read(2, 500, 510), 99)], Inconclusive, expected);
         judged(&[slow(4), write(3, 700, 710)], Inconclusive, "versions 2 and 4");
         judged(&[slow(2)], Pass, "");
         let reads = [valued(read(2, 500, 510), 99), valued(read(3, 1_700, 1_710), 99)];

@@ -83,7 +83,7 @@ struct Order<'k, 's> {
     /// The steps with a known outcome, by the time at which they were sent.
     closed: Vec<&'s Step>,
     /// The place in `closed` of each of these steps.
-    places: Vec<Option<u32>>,
+    positions: Vec<Option<u32>>,
     /// Steps with an unknown outcome, each list by the time at which they were sent.
     writes: Vec<usize>,
     deletes: Vec<&'s Step>,
@@ -97,9 +97,9 @@ impl<'k, 's> Order<'k, 's> {
         let mut closed: Vec<usize> =
             (0..key.steps.len()).filter(|&i| !key.steps[i].is_open() && tells(&key.steps[i])).collect();
         closed.sort_by_key(|&i| (key.steps[i].sent_us, key.steps[i].done_us));
-        let mut places = vec![None; key.steps.len()];
-        for (place, &i) in (0u32..).zip(&closed) {
-            places[i] = Some(place);
+        let mut positions = vec![None; key.steps.len()];
+        for (position, &i) in (0u32..).zip(&closed) {
+            positions[i] = Some(position);
         }
         let mut open: Vec<&Step> = key.steps.iter().filter(|step| step.is_open()).collect();
         open.sort_by_key(|step| step.sent_us);
@@ -117,7 +117,7 @@ impl<'k, 's> Order<'k, 's> {
         Self {
             key,
             closed: closed.into_iter().map(|i| &key.steps[i]).collect(),
-            places,
+            positions,
             writes: key.loose.iter().copied().filter(|&i| key.expected(i).is_none()).collect(),
             deletes,
             undeletes,
@@ -128,30 +128,30 @@ impl<'k, 's> Order<'k, 's> {
     fn successors(&self, from: &Configuration, next: &mut Vec<Configuration>) {
         let (candidates, horizon_us) = self.candidates(from);
         let newest = from.newest as usize;
-        for &place in &candidates {
-            if self.fits_without_effect(self.closed[place as usize], from) {
-                next.push(from.with(place));
+        for &index in &candidates {
+            if self.fits_without_effect(self.closed[index as usize], from) {
+                next.push(from.with(index));
                 return;
             }
         }
-        for &place in &candidates {
-            match self.closed[place as usize].kind {
+        for &index in &candidates {
+            match self.closed[index as usize].kind {
                 Kind::Delete => {
-                    let mut after = from.with(place);
+                    let mut after = from.with(index);
                     if after.status == Status::Live && newest > 0 {
                         after.status = Status::Deleted;
                     }
                     next.push(after);
                 }
                 Kind::Undelete { version } => {
-                    let mut after = from.with(place);
+                    let mut after = from.with(index);
                     if after.status == Status::Deleted && version as usize == newest {
                         after.status = Status::Live;
                     }
                     next.push(after);
                 }
                 Kind::Destroy { version } => {
-                    let mut after = from.with(place);
+                    let mut after = from.with(index);
                     if version as usize == newest {
                         after.status = Status::Destroyed;
                     }
@@ -162,7 +162,7 @@ impl<'k, 's> Order<'k, 's> {
                 Kind::ReadDeleted { version }
                     if version as usize == newest && from.status == Status::Live =>
                 {
-                    self.unseen_deletions(from, place, horizon_us, next);
+                    self.unseen_deletions(from, index, horizon_us, next);
                 }
                 Kind::Read { version, .. }
                     if version as usize == newest && from.status == Status::Deleted =>
@@ -170,7 +170,7 @@ impl<'k, 's> Order<'k, 's> {
                     let mut of_it = self.undeletes.iter().filter(|(version, _)| *version == newest);
                     let unseen = of_it.nth(from.taken.undeletes as usize);
                     if unseen.is_some_and(|(_, step)| step.sent_us <= horizon_us) {
-                        let mut after = from.with(place);
+                        let mut after = from.with(index);
                         after.status = Status::Live;
                         after.taken.undeletes += 1;
                         next.push(after);
@@ -188,18 +188,18 @@ impl<'k, 's> Order<'k, 's> {
         let mut horizon_us = u64::MAX;
         let mut candidates = Vec::new();
         let mut ahead = from.ahead.iter().copied().peekable();
-        for place in from.low..self.closed.len() as u32 {
-            let step = self.closed[place as usize];
+        for index in from.low..self.closed.len() as u32 {
+            let step = self.closed[index as usize];
             if step.sent_us > horizon_us {
                 break;
             }
-            if ahead.next_if_eq(&place).is_none() {
+            if ahead.next_if_eq(&index).is_none() {
                 horizon_us = horizon_us.min(step.done_us);
-                candidates.push(place);
+                candidates.push(index);
             }
         }
-        candidates.retain(|&place| self.closed[place as usize].sent_us <= horizon_us);
-        candidates.sort_by_key(|&place| self.closed[place as usize].done_us);
+        candidates.retain(|&index| self.closed[index as usize].sent_us <= horizon_us);
+        candidates.sort_by_key(|&index| self.closed[index as usize].done_us);
         (candidates, horizon_us)
     }
 
@@ -219,13 +219,13 @@ impl<'k, 's> Order<'k, 's> {
     fn unseen_deletions(
         &self,
         from: &Configuration,
-        place: u32,
+        index: u32,
         horizon_us: u64,
         next: &mut Vec<Configuration>,
     ) {
         let delete = self.deletes.get(from.taken.deletes as usize);
         if delete.is_some_and(|step| step.sent_us <= horizon_us) {
-            let mut after = from.with(place);
+            let mut after = from.with(index);
             after.status = Status::Deleted;
             after.taken.deletes += 1;
             next.push(after);
@@ -233,7 +233,7 @@ impl<'k, 's> Order<'k, 's> {
         let newest = from.newest as usize;
         let destroy = self.destroys.iter().find(|(version, _)| *version == newest);
         if destroy.is_some_and(|(_, step)| step.sent_us <= horizon_us) {
-            next.push(Configuration { status: Status::Destroyed, ..from.with(place) });
+            next.push(Configuration { status: Status::Destroyed, ..from.with(index) });
         }
     }
 
@@ -248,8 +248,8 @@ impl<'k, 's> Order<'k, 's> {
         };
         if let Some(maker) = self.key.maker(newest + 1) {
             if in_time(maker) {
-                next.push(written(match self.places[maker] {
-                    Some(place) => from.with(place),
+                next.push(written(match self.positions[maker] {
+                    Some(position) => from.with(position),
                     None => from.clone(),
                 }));
             }
@@ -270,8 +270,8 @@ impl<'k, 's> Order<'k, 's> {
 
     /// Versions that no response names can only explain a refusal.
     fn needs_unseen_versions(&self, from: &Configuration) -> bool {
-        let left = (from.low..self.closed.len() as u32).filter(|place| !from.ahead.contains(place));
-        left.map(|place| self.closed[place as usize]).any(|step| match step.kind {
+        let left = (from.low..self.closed.len() as u32).filter(|position| !from.ahead.contains(position));
+        left.map(|index| self.closed[index as usize]).any(|step| match step.kind {
             Kind::Refused { conflict: Some(expected), .. } => expected as usize >= self.key.newest(),
             _ => false,
         })
@@ -280,10 +280,10 @@ impl<'k, 's> Order<'k, 's> {
 
 impl Configuration {
     /// The same configuration with one more step done.
-    fn with(&self, place: u32) -> Self {
+    fn with(&self, index: u32) -> Self {
         let mut after = self.clone();
-        let at = after.ahead.partition_point(|done| *done < place);
-        after.ahead.insert(at, place);
+        let at = after.ahead.partition_point(|done| *done < index);
+        after.ahead.insert(at, index);
         let done = (after.low..).zip(&after.ahead).take_while(|(low, ahead)| low == *ahead).count();
         after.ahead.drain(..done);
         after.low += done as u32;

@@ -69,8 +69,8 @@ pub fn check(facts: &Facts) -> Checked {
     conclude(facts, find(facts, false))
 }
 
-pub(super) fn conclude(facts: &Facts, found: Found) -> Checked {
-    let Found { lost, misread, checked, coverage, note, .. } = found;
+pub(super) fn conclude(facts: &Facts, found: LossFindings) -> Checked {
+    let LossFindings { lost, misread, checked, coverage, note, .. } = found;
     let violations = listed(lost, |_, loss| loss.violation(facts)).into_iter().chain(misread).collect();
     Checked { checked, coverage, note, violations }
 }
@@ -95,7 +95,7 @@ impl Loss<'_> {
 type Losses<'a> = First<(u64, u64), Loss<'a>>;
 
 /// What became of all acknowledged writes.
-pub(super) struct Found<'a> {
+pub(super) struct LossFindings<'a> {
     pub lost: Losses<'a>,
     /// Versions that no write was acknowledged for, and for which the server returned another one. In KV
     /// version 1: values that the load cannot have stored.
@@ -109,7 +109,7 @@ pub(super) struct Found<'a> {
 
 /// Counts of acknowledged writes, by what could be concluded about them.
 #[derive(Default)]
-struct Tally {
+struct WriteTally {
     checked: u64,
     trimmed: u64,
     emptied: u64,
@@ -127,7 +127,7 @@ struct Tally {
 /// What became of the writes to some keys.
 #[derive(Default)]
 pub(super) struct Compared<'a> {
-    tally: Tally,
+    tally: WriteTally,
     lost: Losses<'a>,
     lists_kept: bool,
     kept: Vec<KeyOp>,
@@ -141,7 +141,7 @@ pub(super) struct Compared<'a> {
 }
 
 /// Only the first losses are listed, unless `lists_all`.
-pub(super) fn find<'a>(facts: &Facts<'a>, lists_all: bool) -> Found<'a> {
+pub(super) fn find<'a>(facts: &Facts<'a>, lists_all: bool) -> LossFindings<'a> {
     let reads = read_back(facts);
     let compared = facts.survey_with(|compared: &mut Compared, secret, reused| {
         if lists_all {
@@ -153,11 +153,15 @@ pub(super) fn find<'a>(facts: &Facts<'a>, lists_all: bool) -> Found<'a> {
     sum_up(facts, &reads, compared)
 }
 
-pub(super) fn sum_up<'a>(facts: &Facts<'a>, reads: &Reads<'a>, compared: Vec<Compared<'a>>) -> Found<'a> {
+pub(super) fn sum_up<'a>(
+    facts: &Facts<'a>,
+    reads: &Reads<'a>,
+    compared: Vec<Compared<'a>>,
+) -> LossFindings<'a> {
     let mut all = compared.into_iter().fold(Compared::default(), Compared::merge);
     let misread = misread(facts, reads, &mut all);
     let (coverage, note) = coverage(facts, &all.tally);
-    Found { lost: all.lost, misread, kept: all.kept, checked: all.tally.checked, coverage, note }
+    LossFindings { lost: all.lost, misread, kept: all.kept, checked: all.tally.checked, coverage, note }
 }
 
 impl<'a> Compared<'a> {
@@ -200,7 +204,7 @@ impl<'a> Compared<'a> {
                         }
                         Held::Value(_) => look_at_value(op, key, read.node, value.as_ref()),
                     });
-                    is_lost = self.count(facts, key, op, reads.iter().zip(seen), |place| *disputed[place]);
+                    is_lost = self.count(facts, key, op, reads.iter().zip(seen), |index| *disputed[index]);
                 }
             }
             if !is_lost && let Some(loss) = overwritten(reused, key, op) {
@@ -237,7 +241,7 @@ impl<'a> Compared<'a> {
         facts: &Facts,
         key: u32,
         op: &KeyOp,
-        seen: impl Iterator<Item = (&'r Read<'a>, Seen)>,
+        seen: impl Iterator<Item = (&'r Read<'a>, WriteFate)>,
         is_disputed: impl Fn(usize) -> bool,
     ) -> bool
     where
@@ -246,14 +250,15 @@ impl<'a> Compared<'a> {
         let mut compared = false;
         let mut everywhere = true;
         let mut is_lost = false;
-        for (place, (read, seen)) in seen.enumerate() {
-            everywhere &= matches!(seen, Seen::Kept);
-            let code = if matches!(seen, Seen::Behind(_)) { Code::WriteMissing } else { Code::WriteLost };
+        for (index, (read, seen)) in seen.enumerate() {
+            everywhere &= matches!(seen, WriteFate::Kept);
+            let code =
+                if matches!(seen, WriteFate::Behind(_)) { Code::WriteMissing } else { Code::WriteLost };
             match seen {
-                Seen::Kept => compared = true,
-                Seen::Trimmed => {}
-                Seen::Behind(_) if is_disputed(place) => self.tally.disputed += 1,
-                Seen::Behind(summary) | Seen::Lost(summary) => {
+                WriteFate::Kept => compared = true,
+                WriteFate::Trimmed => {}
+                WriteFate::Behind(_) if is_disputed(index) => self.tally.disputed += 1,
+                WriteFate::Behind(summary) | WriteFate::Lost(summary) => {
                     compared = true;
                     is_lost = true;
                     self.lost
@@ -283,7 +288,7 @@ impl<'a> Compared<'a> {
     }
 
     fn merge(mut self, other: Self) -> Self {
-        let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } =
+        let WriteTally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } =
             other.tally;
         let tally = &mut self.tally;
         tally.checked += checked;
@@ -353,8 +358,9 @@ fn last_fault_ms(facts: &Facts) -> Option<f64> {
 }
 
 /// The verdict without violations, and the note that explains it.
-fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
-    let Tally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } = *tally;
+fn coverage(facts: &Facts, tally: &WriteTally) -> (Verdict, String) {
+    let WriteTally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } =
+        *tally;
     let acks = facts.acknowledged_writes();
     let incomplete = why_incomplete(facts);
     let unclear = acks - clear;
@@ -379,7 +385,7 @@ fn coverage(facts: &Facts, tally: &Tally) -> (Verdict, String) {
         failed
             .values()
             .next()
-            .map(|why| format!("{} keys could not be read back: {why}", failed.len()))
+            .map(|reason| format!("{} keys could not be read back: {reason}", failed.len()))
             .unwrap_or_default(),
         when(is_blind, "no write from before the last fault could be checked; raise `keys`"),
         when(unread > 0, format!("{unread} acknowledged writes are of keys that were not read back")),
@@ -445,7 +451,7 @@ fn is_disputed(facts: &Facts, read: &Read) -> bool {
     claimants.len() > 1 && claimants.contains(&read.node)
 }
 
-enum Seen {
+enum WriteFate {
     Kept,
     Trimmed,
     /// Missing or older, as on a node that has not received the write yet.
@@ -453,39 +459,43 @@ enum Seen {
     Lost(String),
 }
 
-fn look(op: &KeyOp, key: u32, version: u64, node: &str, held: &Versions) -> Seen {
+fn look(op: &KeyOp, key: u32, version: u64, node: &str, held: &Versions) -> WriteFate {
     let Some(current) = held.current else {
-        return Seen::Behind(format!("key {key} is gone on {node}; its version {version} was acknowledged"));
+        return WriteFate::Behind(format!(
+            "key {key} is gone on {node}; its version {version} was acknowledged"
+        ));
     };
     if current < version {
-        return Seen::Behind(format!(
+        return WriteFate::Behind(format!(
             "version {version} of key {key} was acknowledged, and {node} holds only version {current}"
         ));
     }
     if let Some(answered) = held.others.get(&version) {
-        return Seen::Lost(answered_instead(node, key, version, *answered));
+        return WriteFate::Lost(answered_instead(node, key, version, *answered));
     }
     match held.kept.get(&version) {
-        Some(digest) if op.value().is_none_or(|acknowledged| acknowledged == value_of(digest)) => Seen::Kept,
-        Some(_) => Seen::Lost(format!(
+        Some(digest) if op.value().is_none_or(|acknowledged| acknowledged == value_of(digest)) => {
+            WriteFate::Kept
+        }
+        Some(_) => WriteFate::Lost(format!(
             "version {version} of key {key} holds another value on {node} than acknowledged"
         )),
-        None if version < held.first_required() => Seen::Trimmed,
-        None => {
-            Seen::Lost(format!("version {version} of key {key} was acknowledged and is missing on {node}"))
-        }
+        None if version < held.first_required() => WriteFate::Trimmed,
+        None => WriteFate::Lost(format!(
+            "version {version} of key {key} was acknowledged and is missing on {node}"
+        )),
     }
 }
 
 /// The same for KV version 1.
-fn look_at_value(op: &KeyOp, key: u32, node: &str, held: Option<&HeldValue>) -> Seen {
+fn look_at_value(op: &KeyOp, key: u32, node: &str, held: Option<&HeldValue>) -> WriteFate {
     match fate(op, held) {
-        WriteStatus::Kept => Seen::Kept,
-        WriteStatus::Replaced => Seen::Trimmed,
+        WriteStatus::Kept => WriteFate::Kept,
+        WriteStatus::Replaced => WriteFate::Trimmed,
         WriteStatus::Gone => {
-            Seen::Behind(format!("key {key} is gone on {node}; a write to it was acknowledged"))
+            WriteFate::Behind(format!("key {key} is gone on {node}; a write to it was acknowledged"))
         }
-        WriteStatus::Undone => Seen::Behind(format!(
+        WriteStatus::Undone => WriteFate::Behind(format!(
             "a write to key {key} was acknowledged, and {node} holds only the value from before it"
         )),
     }

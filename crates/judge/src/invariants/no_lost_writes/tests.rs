@@ -49,27 +49,27 @@ fn trimmed_versions_are_counted_and_reported() {
 #[test]
 fn a_version_that_one_node_trimmed_is_still_checked_on_another() {
     type Edit = fn(&mut Vec<(u64, String)>, &mut Vec<(u64, u64)>);
-    for (why, edit) in [
+    for (reason, edit) in [
         ("is missing", (|versions, _| drop(versions.remove(0))) as Edit),
         ("holds another value", |versions, _| versions.push((versions[0].0 - 1, "ffff".into()))),
         ("answered with version 5", |versions, others| others.push((versions[0].0 - 1, 5))),
     ] {
         let mut run = kill_run().build();
-        let place = run.journal.iter().position(|it| matches!(it.event, Event::ReadBack { .. })).unwrap();
-        let mut second = run.journal[place].clone();
+        let index = run.journal.iter().position(|it| matches!(it.event, Event::ReadBack { .. })).unwrap();
+        let mut second = run.journal[index].clone();
         let Event::ReadBack { node: name, versions, others, .. } = &mut second.event else { unreachable!() };
         *name = node("n3");
         versions.sort();
         edit(versions, others);
-        run.journal.insert(place, second);
-        let [lost] = &verdict(&run).1.violations[..] else { panic!("not one violation: {why}") };
-        assert!(lost.summary.contains(why) && lost.evidence.len() == 2, "{}", lost.summary);
+        run.journal.insert(index, second);
+        let [lost] = &verdict(&run).1.violations[..] else { panic!("not one violation: {reason}") };
+        assert!(lost.summary.contains(reason) && lost.evidence.len() == 2, "{}", lost.summary);
     }
 }
 
 #[test]
 fn fails_for_each_way_to_lose_a_write() {
-    for (why, edit) in [
+    for (reason, edit) in [
         ("holds only version", (|current, _| *current = Some(3)) as fn(&mut _, &mut Vec<(u64, String)>)),
         ("is gone", |current, _| *current = None),
         ("holds another value", |_, versions| versions[2].1 = "ffff".into()),
@@ -79,8 +79,8 @@ fn fails_for_each_way_to_lose_a_write() {
         let mut run = small_run();
         edit_first_read_back(&mut run, edit);
         let (verdict, found) = verdict(&run);
-        assert_eq!(verdict, Verdict::Fail, "{why}");
-        assert!(found.violations[0].summary.contains(why), "{}", found.violations[0].summary);
+        assert_eq!(verdict, Verdict::Fail, "{reason}");
+        assert!(found.violations[0].summary.contains(reason), "{}", found.violations[0].summary);
         assert_eq!(found.violations[0].evidence.len(), 2);
     }
 }
@@ -175,14 +175,14 @@ fn a_single_value_shows_the_loss_of_writes_that_came_after_it() {
     let (passed, found) = verdict(&value_run(in_turn(), Some(&second)));
     assert_eq!((passed, found.checked), (Verdict::Pass, 1));
     assert!(found.note.starts_with("1 acknowledged writes could not be checked"), "{}", found.note);
-    for (held, why) in [
+    for (held, reason) in [
         (Some(&first), "n1 holds only the value from before it"),
         (None, "key 7 is gone on n1"),
         (Some(&third), "that no request sent"),
     ] {
         let (verdict, found) = verdict(&value_run(in_turn(), held.map(String::as_str)));
-        assert_eq!(verdict, Verdict::Fail, "{why}");
-        assert!(found.violations[0].summary.contains(why), "{}", found.violations[0].summary);
+        assert_eq!(verdict, Verdict::Fail, "{reason}");
+        assert!(found.violations[0].summary.contains(reason), "{}", found.violations[0].summary);
     }
     // The writes overlap, or one of them may have taken effect late.
     let at_once = [write(1, 10, 35), write(2, 30, 40)];

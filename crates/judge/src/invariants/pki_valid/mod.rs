@@ -32,13 +32,13 @@ pub fn has_data(facts: &Facts) -> bool {
 
 /// The data from the journal, decoded.
 #[derive(Default)]
-struct Found<'f> {
+struct CertificateFindings<'f> {
     authority: Option<Vec<u8>>,
     certificates: BTreeMap<&'f str, Vec<u8>>,
     lists: BTreeMap<&'f NodeId, Vec<u8>>,
 }
 
-impl<'f> Found<'f> {
+impl<'f> CertificateFindings<'f> {
     fn from_facts(facts: &'f Facts) -> Self {
         let mut found = Self::default();
         let bytes = |text: &str| STANDARD.decode(text).unwrap_or_default();
@@ -59,7 +59,7 @@ impl<'f> Found<'f> {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let found = Found::from_facts(facts);
+    let found = CertificateFindings::from_facts(facts);
     let role = facts.run.info.scenario.blueprint.mount(|engine| match engine {
         Engine::Pki(pki) => Some(pki),
         _ => None,
@@ -120,7 +120,7 @@ pub fn check(facts: &Facts) -> Checked {
         .map(|id| id.as_str())
         .collect();
     let revoked = revocations.acknowledged.len();
-    let doubts = [
+    let uncertainties = [
         when(
             checked < CERTIFICATES_MIN,
             format!("only {checked} certificates were acknowledged; {CERTIFICATES_MIN} are needed"),
@@ -129,7 +129,7 @@ pub fn check(facts: &Facts) -> Checked {
         when(!silent.is_empty(), format!("no list of revoked certificates from {}", silent.join(", "))),
         when(revoked == 0, "no revocation was acknowledged"),
     ];
-    Checked::new(checked, doubts, violations).noted([
+    Checked::new(checked, uncertainties, violations).noted([
         format!("{checked} certificates, {revoked} revocations on {} nodes", found.lists.len()),
         sentences(shifted.iter().map(|(by_s, shifted)| shifted.note(*by_s))),
     ])

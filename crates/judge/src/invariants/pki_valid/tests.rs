@@ -138,11 +138,11 @@ impl Run {
         self.note(Event::Certificate { serial: serial(number), der: STANDARD.encode(der) });
     }
 
-    fn fails_with(&self, words: &str) {
+    fn fails_with(&self, expected: &str) {
         let (failed, found) = verdict(check, &self.saved);
         assert_eq!(failed, Verdict::Fail);
         assert_eq!(found.violations.len(), 1, "{:?}", found.violations);
-        assert!(found.violations[0].summary.contains(words), "{}", found.violations[0].summary);
+        assert!(found.violations[0].summary.contains(expected), "{}", found.violations[0].summary);
     }
 }
 

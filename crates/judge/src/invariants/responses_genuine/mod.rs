@@ -33,12 +33,15 @@ pub fn has_data(facts: &Facts) -> bool {
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    conclude(facts, facts.history().by_secret(|found: &mut Found, secret| found.add(facts, secret)))
+    conclude(
+        facts,
+        facts.history().by_secret(|found: &mut ResponseFindings, secret| found.add(facts, secret)),
+    )
 }
 
 /// What became of the responses about some keys.
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct ResponseFindings {
     checked: u64,
     /// The reads that only a retry by an Agent or a balancer explains.
     repeated: u64,
@@ -50,7 +53,7 @@ pub(super) struct Found {
     unwritten: First<u32, u64>,
 }
 
-impl Found {
+impl ResponseFindings {
     pub fn add(&mut self, facts: &Facts, secret: &KeyHistory) {
         let mut values = Values::default();
         let mut versions = Versions::default();
@@ -97,9 +100,9 @@ impl Found {
     }
 }
 
-pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
-    let Found { checked, repeated, possibly_early, flaws, unwritten } =
-        found.into_iter().fold(Found::default(), Found::merge);
+pub(super) fn conclude(facts: &Facts, found: Vec<ResponseFindings>) -> Checked {
+    let ResponseFindings { checked, repeated, possibly_early, flaws, unwritten } =
+        found.into_iter().fold(ResponseFindings::default(), ResponseFindings::merge);
     let (mut flaws, mut omitted) = flaws.finish();
     let (unwritten, omitted_unwritten) = unwritten.finish();
     let owners = writes_of(facts, unwritten.iter().map(|(_, value)| *value).collect());
@@ -126,7 +129,7 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
     let checked = checked + foreign.len() as u64;
     violations.extend(foreign);
     violations.extend(Violation::standing_for(omitted));
-    let doubts = [
+    let uncertainties = [
         when(checked == 0, "no read of a secret was answered"),
         when(
             unexplained > 0,
@@ -136,7 +139,7 @@ pub(super) fn conclude(facts: &Facts, found: Vec<Found>) -> Checked {
             ),
         ),
     ];
-    Checked::new(checked, doubts, violations).noted([
+    Checked::new(checked, uncertainties, violations).noted([
         when(
             repeated > 0,
             format!("{repeated} reads returned a write that an Agent or a balancer seems to have repeated"),

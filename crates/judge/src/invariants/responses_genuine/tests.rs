@@ -16,8 +16,8 @@ fn run(later: &[Operation]) -> SavedRun {
 }
 
 fn with_event(mut run: SavedRun, t_ms: f64, event: Event) -> SavedRun {
-    let place = run.journal.partition_point(|entry| entry.t_ms <= t_ms);
-    run.journal.insert(place, Entry { t_ms, event });
+    let index = run.journal.partition_point(|entry| entry.t_ms <= t_ms);
+    run.journal.insert(index, Entry { t_ms, event });
     run
 }
 
@@ -36,19 +36,19 @@ fn assert_genuine(run: &SavedRun) {
 }
 
 #[track_caller]
-fn assert_wrong(run: &SavedRun, code: ViolationCode, words: &str) {
+fn assert_wrong(run: &SavedRun, code: ViolationCode, expected: &str) {
     let (verdict, found) = verdict(check, run);
     assert_eq!((verdict, found.violations.len()), (Fail, 1), "{found:?}");
     let violation = &found.violations[0];
-    assert!(violation.code() == Some(code.name()) && violation.summary.contains(words), "{violation:?}");
+    assert!(violation.code() == Some(code.name()) && violation.summary.contains(expected), "{violation:?}");
     assert_eq!(violation.outcome(), CheckOutcome::Violated);
 }
 
 #[test]
 fn a_standby_may_return_an_old_value_but_not_that_of_another_secret_or_of_nobody() {
     assert_genuine(&run(&[standby(read(1, 4_000, 4_001))]));
-    let words = "a kv2.read of key 7 through n2 returned the value of another secret, key 8";
-    assert_wrong(&run(&[standby(valued(read(1, 100, 101), 50))]), ViolationCode::ForeignValueRead, words);
+    let expected = "a kv2.read of key 7 through n2 returned the value of another secret, key 8";
+    assert_wrong(&run(&[standby(valued(read(1, 100, 101), 50))]), ViolationCode::ForeignValueRead, expected);
     let invented = standby(valued(read(1, 100, 101), 99));
     assert_wrong(&run(&[invented]), ViolationCode::UnwrittenValueRead, "no request sent");
 }

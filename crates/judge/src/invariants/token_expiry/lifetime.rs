@@ -89,7 +89,7 @@ fn delay_by_clock_ms(facts: &Facts, subject: &Subject, node: &NodeId, seen_ms: f
 pub fn check(facts: &Facts, subject: &Subject) -> Checked {
     let mut lifetime = Lifetime::from_subject(subject);
     let mut moved = Moved::default();
-    let (mut violations, late_ms) = sightings(facts, subject, &lifetime, &mut moved);
+    let (mut violations, late_ms) = observations_of(facts, subject, &lifetime, &mut moved);
     let ends_ms = lifetime.dead_from_ms;
     violations.extend(renewals(facts, subject, &lifetime, &mut moved));
     let unrevoked = unrevoked(facts, subject);
@@ -124,9 +124,9 @@ pub fn check(facts: &Facts, subject: &Subject) -> Checked {
         story.push(format!("{what} {}", names(unseen.iter().copied())));
     }
     note += &story.join(", ");
-    let up_somewhere = subject.sightings.iter().any(|sighting| sighting.alive.is_some());
+    let up_somewhere = subject.observations.iter().any(|sighting| sighting.alive.is_some());
     let is_enough = unseen.is_empty() && up_somewhere && (!lifetime.gap || was_ignored);
-    let checked = subject.sightings.iter().filter(|sighting| sighting.alive.is_some()).count() as u64;
+    let checked = subject.observations.iter().filter(|sighting| sighting.alive.is_some()).count() as u64;
     let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
     let note = note.trim_end_matches([',', ':', ' ']).to_owned();
     Checked { checked, coverage, note, violations }
@@ -208,7 +208,7 @@ impl Lifetime {
             .enumerate()
             .filter(|(_, life)| life.from_ms <= sent_ms && seen_ms < life.until_ms - DEAD_MARGIN_MS);
         let (index, life) = living.max_by(|(_, a), (_, b)| a.until_ms.total_cmp(&b.until_ms))?;
-        let of_node = || subject.sightings.iter().filter(|sighting| sighting.node == node);
+        let of_node = || subject.observations.iter().filter(|sighting| sighting.node == node);
         let alive = |after_ms: f64, before_ms: f64| {
             of_node().any(|s| s.alive == Some(true) && s.sent_ms > after_ms && s.sent_ms < before_ms)
         };
@@ -221,7 +221,7 @@ impl Lifetime {
 }
 
 /// Nodes that rejected it too early or accepted it too late, and for how long after its end it was accepted.
-fn sightings<'a>(
+fn observations_of<'a>(
     facts: &Facts,
     subject: &Subject<'a>,
     lifetime: &Lifetime,
@@ -231,7 +231,7 @@ fn sightings<'a>(
     let mut late_ms: f64 = 0.0;
     let ends_ms = lifetime.dead_from_ms;
     let mut caught_up_ms: BTreeMap<&NodeId, Option<f64>> = BTreeMap::new();
-    for sighting in &subject.sightings {
+    for sighting in &subject.observations {
         let node = sighting.node;
         let name = subject.name;
         let evidence = || vec![line(subject.minted), line(sighting.entry)];
@@ -336,7 +336,7 @@ fn unrevoked(facts: &Facts, subject: &Subject) -> Option<Violation> {
     let is_itself = matches!(subject.end, EndRule::RevokedWith(other) if other == subject.name);
     let first = subject.acts.first()?;
     let last = subject.acts.last()?;
-    let lived_on = subject.sightings.iter().any(|s| s.alive == Some(true) && s.sent_ms > last.entry.t_ms);
+    let lived_on = subject.observations.iter().any(|s| s.alive == Some(true) && s.sent_ms > last.entry.t_ms);
     let is_disturbed = facts.disturbing_faults().any(|fault| {
         let over_ms = fault.over_ms().unwrap_or(f64::INFINITY) + SETTLED_AFTER_MS;
         fault.requested_ms <= last.entry.t_ms && first.sent_ms <= over_ms
@@ -365,7 +365,7 @@ fn without_evidence<'f>(
     moved: &Moved,
 ) -> BTreeSet<&'f NodeId> {
     let evident = |node: &NodeId| {
-        let of_node = || subject.sightings.iter().filter(move |sighting| sighting.node == node);
+        let of_node = || subject.observations.iter().filter(move |sighting| sighting.node == node);
         let held = of_node().any(|s| s.alive == Some(true) && s.entry.t_ms < end_ms);
         // After a jump back, a token that was rejected can be valid again.
         let revived = if must_be_dead {
@@ -394,7 +394,7 @@ fn not_seen_alive_after<'f>(facts: &'f Facts, subject: &Subject) -> BTreeSet<&'f
     let revoked = subject.acts.iter().find(|acted| acted.granted == Some(true));
     let from_ms = revoked.map_or(f64::INFINITY, |acted| acted.entry.t_ms);
     let evident = |node: &NodeId| {
-        let of_node = subject.sightings.iter().filter(|sighting| sighting.node == node);
+        let of_node = subject.observations.iter().filter(|sighting| sighting.node == node);
         of_node.filter(|sighting| sighting.sent_ms >= from_ms).any(|sighting| sighting.alive == Some(true))
     };
     let nodes = facts.run.info.nodes.iter().map(|node| &node.id);

@@ -18,7 +18,7 @@ use super::Checked;
 use crate::facts::{Facts, Skew};
 use vaultquake_model::{Credential, CredentialAction, EndRule, Entry, Event, NodeId, Span};
 
-struct Sighting<'a> {
+struct TokenObservation<'a> {
     entry: &'a Entry,
     node: &'a NodeId,
     sent_ms: f64,
@@ -44,7 +44,7 @@ struct Subject<'a> {
     ttl_ms: f64,
     documented_ttl_ms: Option<f64>,
     end: &'a EndRule,
-    sightings: Vec<Sighting<'a>>,
+    observations: Vec<TokenObservation<'a>>,
     /// The renewals, uses and revocations of it, or of the parent whose revocation ends it.
     acts: Vec<Acted<'a>>,
 }
@@ -76,7 +76,7 @@ impl<'a> Subject<'a> {
         let journal: &'a [Entry] = &facts.run.journal;
         let sightings = journal.iter().filter_map(|entry| match &entry.event {
             Event::Sighting { subject, node, sent_ms, alive, .. } if subject == name => {
-                Some(Sighting { entry, node, sent_ms: *sent_ms, alive: *alive })
+                Some(TokenObservation { entry, node, sent_ms: *sent_ms, alive: *alive })
             }
             _ => None,
         });
@@ -102,7 +102,7 @@ impl<'a> Subject<'a> {
             ttl_ms: *ttl_ms,
             documented_ttl_ms: *documented_ttl_ms,
             end,
-            sightings: sightings.collect(),
+            observations: sightings.collect(),
             acts: acts.collect(),
         })
     }

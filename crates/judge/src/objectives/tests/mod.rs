@@ -460,11 +460,11 @@ fn token_ttl() {
     let role = &run.info.scenario.blueprint.approle;
     for (token_max_ttl, expected) in [(None, Fail), (Some(role.token_ttl), Pass)] {
         run.info.scenario.blueprint.approle.token_max_ttl = token_max_ttl;
-        for words in ["Token TTL: 1 hour (renewable)", "can be renewed", "Not renewable"] {
+        for quotation in ["Token TTL: 1 hour (renewable)", "can be renewed", "Not renewable"] {
             for objective in &mut run.info.scenario.blueprint.objectives {
-                objective.words = Some(words.into());
+                objective.words = Some(quotation.into());
             }
-            assert_eq!(row(&run, "token.ttl").verdict, expected, "{words}");
+            assert_eq!(row(&run, "token.ttl").verdict, expected, "{quotation}");
         }
     }
 }

@@ -11,8 +11,8 @@ fn with_rules(has_own_blueprint: bool) -> SavedRun {
     let scenario = &mut run.info.scenario;
     let documented = "awskms".into();
     let tested = "Shamir's seal".into();
-    let why = "no account".into();
-    scenario.blueprint.deviations = vec![Deviation { documented, tested, why }];
+    let reason = "no account".into();
+    scenario.blueprint.deviations = vec![Deviation { documented, tested, why: reason }];
     scenario.replaced.objectives.insert("failover.rto".into(), None);
     scenario.deployment.rules.files.push("rules.yml".into());
     scenario.blueprint_file = if has_own_blueprint { Some("own.yaml".into()) } else { None };

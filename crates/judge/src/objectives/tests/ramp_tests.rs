@@ -94,8 +94,8 @@ fn only_other_processes_and_the_hypervisor_excuse_a_failed_stage() {
         }
         row(&run, "throughput.knee")
     };
-    for own in [knee(20.0, 0.05, 0.0), knee(0.1, 0.05, 0.2)] {
-        assert_eq!((own.verdict, own.measured), (Pass, Some(800.0)));
+    for row in [knee(20.0, 0.05, 0.0), knee(0.1, 0.05, 0.2)] {
+        assert_eq!((row.verdict, row.measured), (Pass, Some(800.0)));
     }
     for (excused, reason) in [
         (knee(20.0, 0.6, 0.0), "other processes kept the machine busy"),

@@ -19,8 +19,8 @@ impl Environment {
     /// As the pod with this index among the servers gets it. Its addresses are made up.
     pub fn new(installation: &Installation, container: &Container, index: usize) -> Self {
         let pod = installation.pod_names().get(index).cloned().unwrap_or_default();
-        let mut own = Self::default();
-        own.set("HOSTNAME", pod.clone());
+        let mut environment = Self::default();
+        environment.set("HOSTNAME", pod.clone());
         for from in items(&container.env_from) {
             let map = from.config_map_ref.as_ref().map(|it| ("ConfigMap", &it.name));
             let Some((kind, name)) = map.or(from.secret_ref.as_ref().map(|it| ("Secret", &it.name))) else {
@@ -29,19 +29,20 @@ impl Environment {
             match data_of(installation, kind, name) {
                 Some(data) => {
                     let prefix = from.prefix.as_deref().unwrap_or_default();
-                    data.into_iter().for_each(|(key, value)| own.set(&format!("{prefix}{key}"), value));
+                    data.into_iter()
+                        .for_each(|(key, value)| environment.set(&format!("{prefix}{key}"), value));
                 }
-                None => own.unseen.push(format!("the {kind} {name}")),
+                None => environment.unseen.push(format!("the {kind} {name}")),
             }
         }
         for variable in items(&container.env) {
             let value = match &variable.value_from {
                 Some(source) => referenced(installation, source, &pod, index),
-                None => Some(own.expand(variable.value.as_deref().unwrap_or_default())),
+                None => Some(environment.expand(variable.value.as_deref().unwrap_or_default())),
             };
-            own.set(&variable.name, value.unwrap_or_else(|| format!("${{{}}}", variable.name)));
+            environment.set(&variable.name, value.unwrap_or_else(|| format!("${{{}}}", variable.name)));
         }
-        own
+        environment
     }
 
     pub fn set(&mut self, name: &str, value: String) {

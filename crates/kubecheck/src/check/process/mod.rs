@@ -295,7 +295,7 @@ impl<'r> Process<'r> {
                         |path: &PathBuf| path.extension().is_some_and(|it| it == "hcl" || it == "json");
                     files.into_iter().filter(|(path, _)| is_read(path)).for_each(|(_, file)| self.read(file));
                 }
-                Content::Hidden(place) => self.unseen.push(format!("{path} in {place}")),
+                Content::Hidden(location) => self.unseen.push(format!("{path} in {location}")),
                 Content::Missing | Content::InImage => {
                     self.unseen.push(format!("{path}, which is on no volume"))
                 }

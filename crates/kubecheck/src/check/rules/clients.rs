@@ -47,7 +47,7 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
                     *service,
                     "After the loss of the leader's node, clients are still sent to its dead pod",
                 )
-                .why(
+                .reason(
                     "the server itself labels its pod as active, and nobody removes the label of a dead \
                      one; about half of the writes then fail, for as long as the node is away",
                 ),
@@ -57,7 +57,7 @@ pub fn not_ready_addresses(server: &Server, checked: &mut Checked) {
                     group[0],
                     format!("Clients of {names} are sent to sealed and dead pods"),
                 )
-                .why("the service keeps pods that are not ready"),
+                .reason("the service keeps pods that are not ready"),
         };
         let fix = match server.unseals_itself() {
             Some(true) => fix,
@@ -98,7 +98,7 @@ pub fn listeners(server: &Server, checked: &mut Checked) {
         format!("let a listener have `address = \"[::]:{port}\"`, or correct the targetPort of the service");
     checked
         .error(Code::NoListener, service, format!("Every client of the service {} is refused", name(service)))
-        .why("no listener is on its port, or only on loopback, which is the default of `address`")
+        .reason("no listener is on its port, or only on loopback, which is the default of `address`")
         .seen(format!("{} leads to port {port} of the pods", name(service)))
         .fix(server.edit_at(any.at, text));
 }
@@ -143,7 +143,7 @@ pub fn snapshot_jobs(server: &Server, checked: &mut Checked) {
         let what = format!("The job {} {effect} whenever it reaches a standby", client.object.name);
         checked
             .add(severity, Code::SnapshotFromStandby, client.object.clone(), what)
-            .why(reason)
+            .reason(reason)
             .seen(format!(
                 "its {} is the service {}, which leads to standbys too",
                 client.variable,

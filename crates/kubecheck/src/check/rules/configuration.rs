@@ -27,7 +27,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
     for path in &process.missing {
         checked
             .error(Code::FileNotMounted, server.set, "The server does not start")
-            .why("it ends if a path after `-config` does not exist")
+            .reason("it ends if a path after `-config` does not exist")
             .seen(format!("no volume has a file at {path}"))
             .fix(Fix::by_hand(
                 "correct the path in server.extraArgs, or mount the file with server.volumes and \
@@ -43,7 +43,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
         let mount = json!({ "name": "start-files", "mountPath": path.parent() });
         checked
             .error(Code::ReadOnlyRoot, server.set, "The server does not start")
-            .why("its start command writes a file, and the root of the container is read-only")
+            .reason("its start command writes a file, and the root of the container is read-only")
             .seen(format!("readOnlyRootFilesystem: true, and no volume at {}", path.display()))
             .fix(
                 Fix::default()
@@ -78,7 +78,7 @@ pub fn rules_of_check(server: &Server, checked: &mut Checked) {
         }
         let (first, rest) = finding.what.split_at_checked(1).unwrap_or(("", &finding.what));
         finding.what = first.to_uppercase() + rest;
-        if let Some((path, line)) = &finding.place {
+        if let Some((path, line)) = &finding.location {
             finding.object = Some(server.holder_of(path));
             finding.seen = format!("{}:{line}", path.display());
             finding.fix = fix_of(server, &finding, path, *line);
@@ -162,7 +162,7 @@ pub fn placeholders(server: &Server, checked: &mut Checked) {
                 server.holder_of(setting.at.path),
                 format!("The server takes the word {word} for an address"),
             )
-            .why("the start command replaces it only if a variable of that name is set")
+            .reason("the start command replaces it only if a variable of that name is set")
             .seen(format!("{}, and the container has no variable {word}", setting.at))
             .fix(Fix::by_hand(format!("set server.extraEnvironmentVars.{word} to the address")));
     }
@@ -180,7 +180,7 @@ pub fn mlock(server: &Server, checked: &mut Checked) {
                 server.holder_of(setting.at.path),
                 "Vault does not start on a node that limits locked memory, as most do",
             )
-            .why("it is set to lock all of its memory, and lacks the capability IPC_LOCK")
+            .reason("it is set to lock all of its memory, and lacks the capability IPC_LOCK")
             .seen(format!("{}: `disable_mlock` is false", setting.at))
             .fix(
                 server
@@ -196,7 +196,7 @@ pub fn licence(server: &Server, checked: &mut Checked) {
     if server.parsed.release.is_enterprise && has_none && server.is_config_complete() {
         checked
             .error(Code::NoLicence, server.set, "Vault Enterprise does not start")
-            .why("it needs a licence")
+            .reason("it needs a licence")
             .seen("none of `license_path`, VAULT_LICENSE and VAULT_LICENSE_PATH is set")
             .fix(Fix::by_hand("name the Secret with your licence in server.enterpriseLicense"));
     }
@@ -224,7 +224,7 @@ pub fn seal(server: &Server, checked: &mut Checked) {
                     server.holder_of(server.main_file()),
                     "After every restart of a pod, somebody has to unseal it",
                 )
-                .why(
+                .reason(
                     "drains, evictions, updates and crashes restart pods, also at night; until then the pod \
                      serves nobody",
                 )

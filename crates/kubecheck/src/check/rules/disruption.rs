@@ -59,14 +59,14 @@ pub fn budget(server: &Server, checked: &mut Checked) {
                     server.set,
                     format!("Nodes that are drained together can take {lost} away"),
                 )
-                .why("only a disruption budget makes the second drain wait until the first pod is back")
+                .reason("only a disruption budget makes the second drain wait until the first pod is back")
                 .seen(format!("no PodDisruptionBudget selects the pods of {}", server.name()))
                 .fix(fix);
         }
         [(first, _), (second, _), ..] => {
             return checked
                 .warn(Code::SeveralBudgets, second, "No node with one of these pods can be drained")
-                .why("Kubernetes refuses to evict a pod that has more than one budget")
+                .reason("Kubernetes refuses to evict a pod that has more than one budget")
                 .seen(format!("the PodDisruptionBudgets {} and {} select them", name(first), name(second)))
                 .fix(Fix::by_hand("keep one of them"));
         }
@@ -83,17 +83,19 @@ pub fn budget(server: &Server, checked: &mut Checked) {
     let limit = spec.max_unavailable.as_ref().or(spec.min_available.as_ref());
     let Some(away) = allowed(spec, pods) else { return };
     let finding = match away {
-        0 => checked.warn(Code::BudgetOfNone, budget, "No node with one of these pods can be drained").why(
-            "the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the \
+        0 => {
+            checked.warn(Code::BudgetOfNone, budget, "No node with one of these pods can be drained").reason(
+                "the budget refuses every eviction, so upgrades of nodes hang until somebody deletes the \
              pod by hand",
-        ),
+            )
+        }
         _ if away > can_miss => checked
             .error(
                 Code::BudgetTooLarge,
                 budget,
                 format!("Drains may take {away} of {pods} servers away, and {lost} with them"),
             )
-            .why(if is_raft { "Raft needs more than half of its voters" } else { "one server must stay" }),
+            .reason(if is_raft { "Raft needs more than half of its voters" } else { "one server must stay" }),
         _ => return,
     };
     finding.seen(format!("PodDisruptionBudget {}: {key}: {}", name(budget), json!(limit))).fix(fix);
@@ -111,7 +113,7 @@ pub fn pods(server: &Server, checked: &mut Checked) {
                 server.set,
                 format!("Only {} of {} pods exist", pods.len(), server.replicas()),
             )
-            .why("Kubernetes has refused a pod, or waits until the one before it is ready")
+            .reason("Kubernetes has refused a pod, or waits until the one before it is ready")
             .seen(format!("there is no pod {absent}"))
             .fix(Fix::by_hand(server.kubectl(&["describe", "statefulset", server.name()])));
     }
@@ -139,13 +141,13 @@ pub fn pods(server: &Server, checked: &mut Checked) {
             };
             checked
                 .error(Code::NotReady, pod, format!("{name} serves nobody, and the cluster has less reserve"))
-                .why("a budget counts it as away, so the next drain hangs until it is ready")
+                .reason("a budget counts it as away, so the next drain hangs until it is ready")
                 .seen(seen)
                 .fix(Fix::by_hand(fix));
         } else if is_sealed {
             checked
                 .error(Code::SealedButReady, pod, format!("{name} is sealed, and counts as ready"))
-                .why("clients are sent to it, and the budget lets a drain take a second server away")
+                .reason("clients are sent to it, and the budget lets a drain take a second server away")
                 .seen(format!("{name} has labelled itself as sealed"))
                 .fix(Fix::by_hand(unseal));
         } else if product.is_none()
@@ -185,7 +187,7 @@ pub fn update_strategy(server: &Server, checked: &mut Checked) {
             server.set,
             "An update replaces the pods too fast, and the leader at any moment",
         )
-        .why(reason)
+        .reason(reason)
         .seen(format!("StatefulSet {}: updateStrategy {strategy}", server.name()))
         .fix(Fix::set("server.updateStrategyType", "OnDelete").advise(
             "after a change, delete the pods one by one, the leader last, and wait until each votes again",
@@ -206,7 +208,7 @@ pub fn old_revisions(server: &Server, checked: &mut Checked) {
     let Some(first) = old.first() else { return };
     checked
         .warn(Code::OldRevision, server.set, "The next drain or crash is an upgrade as well")
-        .why(
+        .reason(
             "these pods still run what the StatefulSet was before its last change, and come back with what \
              it is now",
         )
@@ -230,7 +232,7 @@ pub fn grace(server: &Server, checked: &mut Checked) {
     };
     checked
         .error(Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
-        .why(
+        .reason(
             "the pod's time to end is over before the server gets the signal to stop, so every planned \
              restart is a crash",
         )

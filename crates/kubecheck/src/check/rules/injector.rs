@@ -36,7 +36,7 @@ pub fn availability(server: &Server, checked: &mut Checked) {
                     injector,
                     "Once all injectors are gone, no pod of the whole cluster can be created",
                 )
-                .why("the webhook refuses every pod while the injector is away, also the injector's own")
+                .reason("the webhook refuses every pod while the injector is away, also the injector's own")
                 .seen("failurePolicy is Fail, and no selector of the webhook leaves the injector's pods out")
                 .fix(
                     Fix::set("injector.webhook.failurePolicy", "Ignore")
@@ -72,7 +72,7 @@ fn replicas(
         finding.harm = Harm::Outage;
     }
     finding
-        .why(
+        .reason(
             "a drain can take the last injector away, just when it makes the pods of applications start anew",
         )
         .seen(format!("it has {pods} and {budget}{policy}"))

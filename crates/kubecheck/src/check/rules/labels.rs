@@ -45,7 +45,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
         let Some(seen) = missing_right(server, checked) else { return };
         return checked
             .error(Code::RegistrationForbidden, first, what)
-            .why("a server needs the rights to get and patch its own pod")
+            .reason("a server needs the rights to get and patch its own pod")
             .seen(seen)
             .fix(Fix::set("server.serviceAccount.serviceDiscovery.enabled", true));
     }
@@ -83,7 +83,7 @@ pub fn registration(server: &Server, checked: &mut Checked) {
     };
     checked
         .error(Code::NoRegistration, first, what)
-        .why("they select a label that only the server itself writes, and only if it is configured to")
+        .reason("they select a label that only the server itself writes, and only if it is configured to")
         .seen("the configuration has no `service_registration \"kubernetes\"`")
         .fix(fix);
 }
@@ -117,7 +117,7 @@ fn does_not_start(server: &Server, stanza: &Stanza, checked: &mut Checked) -> bo
     };
     checked
         .error(Code::RegistrationFails, server.holder_of(stanza.at.path), "The server does not start")
-        .why("it ends if it cannot set up its `service_registration`")
+        .reason("it ends if it cannot set up its `service_registration`")
         .seen(seen)
         .fix(fix);
     true
@@ -177,11 +177,11 @@ fn missing_right(server: &Server, checked: &mut Checked) -> Option<String> {
             .cannot_see(format!("{what}: the rights of the service account {account} are not in the file"));
         return None;
     }
-    let place = if resources.is_live { "" } else { " in the file" };
+    let location = if resources.is_live { "" } else { " in the file" };
     if !is_all_read {
         return None;
     }
-    Some(format!("no binding{place} lets the service account {account} {verb} its pods"))
+    Some(format!("no binding{location} lets the service account {account} {verb} its pods"))
 }
 
 fn allows(rule: &PolicyRule, verb: &str, pod: &String) -> bool {
@@ -224,7 +224,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
                     service,
                     format!("Every client of the service {name} is cut off"),
                 )
-                .why(
+                .reason(
                     "it selects pods by a label that these servers do not write, so it stays empty although \
                      they are healthy",
                 )
@@ -246,7 +246,7 @@ pub fn selectors(server: &Server, checked: &mut Checked) {
                     service,
                     format!("A change of the image to OpenBao cuts off every client of {name}"),
                 )
-                .why(
+                .reason(
                     "OpenBao writes other labels than Vault, so the service becomes empty once OpenBao leads",
                 )
                 .seen(format!(

@@ -25,7 +25,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
                 server.holder_of(storage.at.path),
                 "Every server is active, and they disagree about the data",
             )
-            .why("this storage elects no leader, and each server trusts its own cache or store")
+            .reason("this storage elects no leader, and each server trusts its own cache or store")
             .seen(format!("{seen}, and the storage in {}", storage.at))
             .fix(
                 server
@@ -62,7 +62,7 @@ pub fn replicas(server: &Server, checked: &mut Checked) {
     };
     checked
         .error(Code::TooFewReplicas, server.set, "Every restart of a pod is an outage")
-        .why(reason)
+        .reason(reason)
         .seen(seen)
         .fix(fix);
 }
@@ -92,7 +92,7 @@ pub fn identity(server: &Server, checked: &mut Checked) {
     let mut report = |seen: String, fix: Fix| {
         checked
             .error(Code::SameIdentity, server.set, "The servers cannot form a cluster")
-            .why("Raft takes servers with the same id or address for one")
+            .reason("Raft takes servers with the same id or address for one")
             .seen(seen)
             .fix(fix);
     };
@@ -105,10 +105,10 @@ pub fn identity(server: &Server, checked: &mut Checked) {
         );
     }
     if address.is_some() && address == second_address {
-        let own = format!("https://$(HOSTNAME).{}:8201", server.headless_service());
+        let address = format!("https://$(HOSTNAME).{}:8201", server.headless_service());
         report(
             "every pod has the same cluster address".to_owned(),
-            Fix::set("server.ha.clusterAddr", own).advise(
+            Fix::set("server.ha.clusterAddr", address).advise(
                 "Raft keeps the old address of a member, until it joins anew or peers.json replaces it",
             ),
         );
@@ -162,19 +162,19 @@ pub fn joins(server: &Server, checked: &mut Checked) {
             "whether a new pod joins: no `retry_join` names a server in the namespace {namespace}"
         ));
     }
-    let own = format!("{}.{}", server.pod_names()[0], server.headless_service());
-    let text = format!("name the pods of this release in each `leader_api_addr`, such as {own}");
+    let address = format!("{}.{}", server.pod_names()[0], server.headless_service());
+    let text = format!("name the pods of this release in each `leader_api_addr`, such as {address}");
     checked
         .warn(
             Code::JoinNamesNoPod,
             server.holder_of(first.at.path),
             "A new pod, or one that has lost its volume, never joins",
         )
-        .why(
+        .reason(
             "no `retry_join` names one of these pods; their names depend on the name and the namespace of \
              the release",
         )
-        .seen(format!("{}, and the first pod is {own} in the namespace {}", first.at, server.namespace()))
+        .seen(format!("{}, and the first pod is {address} in the namespace {}", first.at, server.namespace()))
         .fix(server.edit_at(first.at, text));
 }
 
@@ -211,7 +211,7 @@ pub fn cluster_listener(server: &Server, checked: &mut Checked) {
     let text = format!("let a listener have `cluster_address = \"[::]:{port}\"`");
     checked
         .error(Code::NoListener, server.holder_of(last.at.path), "The servers cannot form a cluster")
-        .why("no listener is on the port of Raft, or only on loopback")
+        .reason("no listener is on the port of Raft, or only on loopback")
         .seen(format!("{}, and the servers tell each other port {port}", last.at))
         .fix(server.edit_at(last.at, text));
 }
@@ -262,7 +262,7 @@ pub fn cluster_port(server: &Server, checked: &mut Checked) {
             *policy,
             "The servers cannot reach each other, if the network plugin enforces policies",
         )
-        .why("Raft and forwarded requests use the cluster port")
+        .reason("Raft and forwarded requests use the cluster port")
         .seen(format!(
             "the NetworkPolicy {} limits their ingress, and none that was read allows port {port}",
             name(*policy)

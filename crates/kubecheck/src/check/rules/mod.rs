@@ -67,7 +67,7 @@ pub fn apply(server: &Server, checked: &mut Checked) {
     // Nothing else that is true of a server is true of this one.
     checked
         .error(Code::DevMode, server.set, "Every restart of the server loses all data")
-        .why("in development mode it keeps its data in memory")
+        .reason("in development mode it keeps its data in memory")
         .seen("the start command has `-dev`")
         .fix(
             Fix::set("server.dev.enabled", false)

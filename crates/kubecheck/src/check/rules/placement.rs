@@ -25,7 +25,7 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
         let named = items(&rule.namespaces);
         named.is_empty()
             || rule.namespace_selector.is_some()
-            || server.set.metadata.namespace.as_ref().is_none_or(|own| named.contains(own))
+            || server.set.metadata.namespace.as_ref().is_none_or(|namespace| named.contains(namespace))
     };
     let by_rule =
         required.iter().any(|rule| server.is_selected_by(&rule.label_selector) && is_of_namespace(rule));
@@ -64,7 +64,7 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
                 server.set,
                 format!("The loss of one node can take {lost} away"),
             )
-            .why("nothing keeps two servers off the same node")
+            .reason("nothing keeps two servers off the same node")
             .seen(seen)
             .fix(
                 Fix::set("server.affinity", json!(affinity))
@@ -81,7 +81,7 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
                 server.set,
                 "The pod of a drained node waits until the node is back",
             )
-            .why(
+            .reason(
                 "every node already has a server, and two may not share one, so the cluster has no reserve \
                  in the meantime",
             )
@@ -115,7 +115,7 @@ pub fn volumes(server: &Server, checked: &mut Checked) {
     if !bound.is_empty() {
         checked
             .warn(Code::VolumeCannotFollow, server.set, "A pod whose node is lost cannot start elsewhere")
-            .why(
+            .reason(
                 "its volume exists on that node only, so the server is away until the node is back or \
                  somebody deletes the claim",
             )

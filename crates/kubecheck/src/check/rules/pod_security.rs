@@ -72,14 +72,14 @@ impl Standard {
 
     fn of_container(self, pod: &PodSpec, container: &Container) -> impl Iterator<Item = &'static str> {
         let shared = pod.security_context.clone().unwrap_or_default();
-        let own = container.security_context.clone().unwrap_or_default();
-        let capabilities = own.capabilities.unwrap_or_default();
+        let of_container = container.security_context.clone().unwrap_or_default();
+        let capabilities = of_container.capabilities.unwrap_or_default();
         let adds_other_than =
             |allowed: &[&str]| items(&capabilities.add).iter().any(|it| !allowed.contains(&&**it));
-        let profiles = [own.seccomp_profile, shared.seccomp_profile];
+        let profiles = [of_container.seccomp_profile, shared.seccomp_profile];
         let since = |minor: u32| self.is_restricted && self.minor >= minor;
         let violated = [
-            (own.privileged == Some(true), "privileged"),
+            (of_container.privileged == Some(true), "privileged"),
             (
                 items(&container.ports).iter().any(|port| port.host_port.is_some_and(|port| port != 0)),
                 "a hostPort",
@@ -88,23 +88,26 @@ impl Standard {
                 adds_other_than(if since(22) { &["NET_BIND_SERVICE"] } else { &BASELINE_CAPABILITIES }),
                 "an added capability",
             ),
-            (own.proc_mount.is_some_and(|it| it != "Default"), "procMount"),
+            (of_container.proc_mount.is_some_and(|it| it != "Default"), "procMount"),
             (profiles.iter().flatten().any(|it| it.type_ == "Unconfined"), "an unconfined seccompProfile"),
             (
-                [own.app_armor_profile, shared.app_armor_profile]
+                [of_container.app_armor_profile, shared.app_armor_profile]
                     .iter()
                     .flatten()
                     .any(|it| it.type_ == "Unconfined"),
                 "an unconfined appArmorProfile",
             ),
-            (since(0) && own.run_as_non_root.or(shared.run_as_non_root) != Some(true), "no runAsNonRoot"),
-            (since(8) && own.allow_privilege_escalation != Some(false), "allowPrivilegeEscalation"),
+            (
+                since(0) && of_container.run_as_non_root.or(shared.run_as_non_root) != Some(true),
+                "no runAsNonRoot",
+            ),
+            (since(8) && of_container.allow_privilege_escalation != Some(false), "allowPrivilegeEscalation"),
             (since(19) && profiles.iter().all(Option::is_none), "no seccompProfile"),
             (
                 since(22) && !items(&capabilities.drop).iter().any(|it| it == "ALL"),
                 "capabilities that are not dropped",
             ),
-            (since(23) && [own.run_as_user, shared.run_as_user].contains(&Some(0)), "runAsUser 0"),
+            (since(23) && [of_container.run_as_user, shared.run_as_user].contains(&Some(0)), "runAsUser 0"),
         ];
         violated.into_iter().filter_map(|(is_violated, what)| is_violated.then_some(what))
     }
@@ -144,7 +147,9 @@ pub fn level(server: &Server, checked: &mut Checked) {
     if !violations.is_empty() {
         checked
             .error(Code::PodSecurity, server.set, REFUSED)
-            .why(format!("the namespace enforces Pod Security `{level}`, which only new pods have to meet"))
+            .reason(format!(
+                "the namespace enforces Pod Security `{level}`, which only new pods have to meet"
+            ))
             .seen(violations.into_iter().collect::<Vec<_>>().join(", "))
             .fix(harden(server, standard));
     }
@@ -167,9 +172,9 @@ fn harden(server: &Server, standard: Standard) -> Fix {
             fix = fix.and_set("server.statefulSet.securityContext.pod", json!(pod.security_context));
         }
         for container in pod.containers.iter_mut().filter(|it| it.name == server.container.name) {
-            let own = container.security_context.get_or_insert_default();
-            own.allow_privilege_escalation = Some(false);
-            own.capabilities.get_or_insert_default().drop = Some(vec!["ALL".to_owned()]);
+            let of_container = container.security_context.get_or_insert_default();
+            of_container.allow_privilege_escalation = Some(false);
+            of_container.capabilities.get_or_insert_default().drop = Some(vec!["ALL".to_owned()]);
             if container.security_context != server.container.security_context {
                 fix = fix.and_set(
                     "server.statefulSet.securityContext.container",

@@ -9,7 +9,7 @@ use vaultquake_model::Product;
 const STALL_MIN_S: u32 = 30;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum State {
+enum NodeState {
     Active,
     Standby,
     /// A standby of Vault Enterprise, if its licence has the feature.
@@ -20,7 +20,7 @@ enum State {
     Uninitialised,
 }
 
-impl State {
+impl NodeState {
     /// The parameter of `sys/health` that sets its status code, the default, and the one that makes it count
     /// as active.
     fn parameters(self) -> (&'static str, u16, Option<&'static str>) {
@@ -66,15 +66,15 @@ impl<'p> Test<'p> {
         }
     }
 
-    fn passes(&self, state: State) -> bool {
+    fn passes(&self, state: NodeState) -> bool {
         match self {
             Self::Health(query) => (200..400).contains(&status_code(query, state)),
-            Self::Status => !matches!(state, State::Sealed | State::Uninitialised),
+            Self::Status => !matches!(state, NodeState::Sealed | NodeState::Uninitialised),
             Self::Runs => true,
         }
     }
 
-    fn describe(&self, name: &str, state: State) -> String {
+    fn describe(&self, name: &str, state: NodeState) -> String {
         match self {
             Self::Health(query) => {
                 format!("{name}: {} gets {}", health_path(query), status_code(query, state))
@@ -85,7 +85,7 @@ impl<'p> Test<'p> {
     }
 
     /// The path that passes in these states and fails in those, with the user's other parameters.
-    fn fixed(&self, passing: &[State], failing: &[State]) -> String {
+    fn fixed(&self, passing: &[NodeState], failing: &[NodeState]) -> String {
         let mut query: Vec<String> = match self {
             Self::Health(query) => query.iter().map(|it| (*it).to_owned()).collect(),
             _ => Vec::new(),
@@ -111,7 +111,7 @@ fn health_path(query: &[&str]) -> String {
 }
 
 /// Of a parameter that is repeated, the first counts. One that cannot be parsed gives 400.
-fn status_code(query: &[&str], state: State) -> u16 {
+fn status_code(query: &[&str], state: NodeState) -> u16 {
     let value = |name: &str| {
         let mut pairs = query.iter().map(|pair| pair.split_once('=').unwrap_or((pair, "")));
         pairs.find_map(|(key, value)| (key == name).then_some(value))
@@ -121,22 +121,23 @@ fn status_code(query: &[&str], state: State) -> u16 {
         None | Some("" | "0" | "f" | "F" | "false" | "False" | "FALSE") => Some(false),
         Some(_) => None,
     };
-    let code =
-        |state: State| value(state.parameters().0).map_or(Some(state.parameters().1), |it| it.parse().ok());
-    let states = [State::Active, State::Standby, State::Sealed, State::Uninitialised];
+    let code = |state: NodeState| {
+        value(state.parameters().0).map_or(Some(state.parameters().1), |it| it.parse().ok())
+    };
+    let states = [NodeState::Active, NodeState::Standby, NodeState::Sealed, NodeState::Uninitialised];
     let is_valid = flag("standbyok").is_some() && states.into_iter().all(|state| code(state).is_some());
-    let state = if state.parameters().2.and_then(flag) == Some(true) { State::Active } else { state };
+    let state = if state.parameters().2.and_then(flag) == Some(true) { NodeState::Active } else { state };
     code(state).filter(|_| is_valid).unwrap_or(400)
 }
 
-fn standby_states(server: &Server) -> Vec<State> {
+fn standby_states(server: &Server) -> Vec<NodeState> {
     let count = usize::from(server.has_standbys()) * if server.parsed.release.is_enterprise { 2 } else { 1 };
-    [State::Standby, State::PerformanceStandby][..count].to_vec()
+    [NodeState::Standby, NodeState::PerformanceStandby][..count].to_vec()
 }
 
-fn without_leader(server: &Server) -> Option<State> {
+fn without_leader(server: &Server) -> Option<NodeState> {
     let has_state = server.has_standbys() && server.parsed.release.is_since(Product::Vault, [1, 19, 0]);
-    if has_state { Some(State::WithoutLeader) } else { None }
+    if has_state { Some(NodeState::WithoutLeader) } else { None }
 }
 
 /// The path of a request that gets a status from 200 to 399 whenever the probe passes. `None` if it is not
@@ -150,12 +151,13 @@ pub fn equivalent_request(server: &Server, probe: &Probe) -> Option<String> {
 }
 
 pub fn is_ready_when_sealed(server: &Server) -> bool {
-    let passes = |probe| Test::from_probe(server, probe).is_some_and(|test| test.passes(State::Sealed));
+    let passes = |probe| Test::from_probe(server, probe).is_some_and(|test| test.passes(NodeState::Sealed));
     server.container.readiness_probe.as_ref().is_none_or(passes)
 }
 
 fn long_election(server: &Server, test: &Test, fix: &Fix, checked: &mut Checked) {
-    let failing = without_leader(server).filter(|state| test.passes(State::Standby) && !test.passes(*state));
+    let failing =
+        without_leader(server).filter(|state| test.passes(NodeState::Standby) && !test.passes(*state));
     let Some(state) = failing else { return };
     let severity = if server.unseals_itself() == Some(false) { Severity::Error } else { Severity::Warning };
     checked
@@ -165,7 +167,7 @@ fn long_election(server: &Server, test: &Test, fix: &Fix, checked: &mut Checked)
             server.set,
             "Healthy standbys are restarted while no server leads",
         )
-        .why("since Vault 1.19 they then answer the liveness probe with 474, even with `standbyok`")
+        .reason("since Vault 1.19 they then answer the liveness probe with 474, even with `standbyok`")
         .seen(test.describe("livenessProbe", state))
         .fix(fix.clone());
 }
@@ -185,7 +187,7 @@ fn stall(server: &Server, probe: &Probe, test: &Test, checked: &mut Checked) {
                 server.set,
                 format!("A stall of about {stall_s} s restarts a server"),
             )
-            .why("the liveness probe takes a slow disk or a busy processor for a dead server")
+            .reason("the liveness probe takes a slow disk or a busy processor for a dead server")
             .seen(format!("livenessProbe: failureThreshold {failures}, with one probe in {period_s} s"))
             .fix(Fix::set("server.livenessProbe.failureThreshold", (2 * STALL_MIN_S).div_ceil(period_s)));
     }
@@ -232,8 +234,8 @@ fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut C
             "let the probe run `status` with the variables CLIENT_CERT and CLIENT_KEY, or give it a \
              listener of its own",
         ),
-        (Some(test), _) if !test.passes(State::Active) => {
-            (test.describe(name, State::Active), "correct the parameters of its path")
+        (Some(test), _) if !test.passes(NodeState::Active) => {
+            (test.describe(name, NodeState::Active), "correct the parameters of its path")
         }
         (Some(_), _) => return test,
         (None, _) => {
@@ -249,7 +251,7 @@ fn understood<'p>(server: &Server, name: &str, probe: &'p Probe, checked: &mut C
     };
     checked
         .error(Code::ProbeNeverPasses, server.set, effect)
-        .why("the probe fails even for the leader")
+        .reason("the probe fails even for the leader")
         .seen(seen)
         .fix(Fix::by_hand(advice));
     None
@@ -261,7 +263,8 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         let Some(test) = understood(server, name, probe, checked) else { continue };
         let standbys = standby_states(server);
         // The standby comes first also for a single server, which may get company.
-        let mut alive = [&[State::Standby][..], &standbys, &[State::Sealed, State::Uninitialised]].concat();
+        let mut alive =
+            [&[NodeState::Standby][..], &standbys, &[NodeState::Sealed, NodeState::Uninitialised]].concat();
         alive.extend(without_leader(server));
         let path = test.fixed(&alive, &[]);
         let fix = match (name, &test) {
@@ -275,7 +278,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
             stall(server, probe, &test, checked);
         }
         if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
-            let (severity, who) = if state == State::Standby {
+            let (severity, who) = if state == NodeState::Standby {
                 (Severity::Error, "standby")
             } else {
                 (Severity::Warning, "performance standby")
@@ -287,7 +290,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
                     server.set,
                     format!("Every {who} is restarted again and again"),
                 )
-                .why(format!(
+                .reason(format!(
                     "without `{}`, the probe takes it for a dead server",
                     state.parameters().2.unwrap_or_default()
                 ))
@@ -295,15 +298,15 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
                 .fix(fix.clone());
         }
         let Some(state) =
-            [State::Sealed, State::Uninitialised].into_iter().find(|state| !test.passes(*state))
+            [NodeState::Sealed, NodeState::Uninitialised].into_iter().find(|state| !test.passes(*state))
         else {
             continue;
         };
         let (severity, what, reason) = match (state, server.unseals_itself()) {
-            (State::Sealed, Some(false)) => {
+            (NodeState::Sealed, Some(false)) => {
                 (Severity::Error, "A sealed server", "each restart forgets the unseal keys entered so far")
             }
-            (State::Sealed, _) => (
+            (NodeState::Sealed, _) => (
                 Severity::Warning,
                 "A sealed server",
                 "the pauses between restarts grow to five minutes, in which it cannot be unsealed",
@@ -316,7 +319,7 @@ pub fn restarts(server: &Server, checked: &mut Checked) {
         };
         checked
             .add(severity, Code::LivenessOfSealed, server.set, format!("{what} is restarted again and again"))
-            .why(format!("the probe takes it for a dead one, and {reason}"))
+            .reason(format!("the probe takes it for a dead one, and {reason}"))
             .seen(test.describe(name, state))
             .fix(fix);
     }
@@ -331,19 +334,20 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
                 server.set,
                 "Clients are sent to sealed servers, and drains do not wait for anybody",
             )
-            .why("without a readiness probe, every pod that runs counts as ready")
+            .reason("without a readiness probe, every pod that runs counts as ready")
             .seen(format!("the container {} has no {NAME}", server.container_name()))
             .fix(with_names_kept(server, Fix::set("server.readinessProbe.enabled", true)));
     };
     let Some(test) = understood(server, NAME, probe, checked) else { return };
     let standbys = standby_states(server);
-    let unusable = [State::Sealed, State::Uninitialised];
+    let unusable = [NodeState::Sealed, NodeState::Uninitialised];
     // Where pods start in order, a first one that is not ready without a leader would wait for the others for
     // ever.
     let usable = [&standbys, without_leader(server).as_slice()].concat();
     let fix = with_names_kept(server, Fix::set("server.readinessProbe.path", test.fixed(&usable, &unusable)));
     if let Some(state) = unusable.into_iter().find(|state| test.passes(*state)) {
-        let who = if state == State::Sealed { "A sealed server" } else { "A server that is not initialised" };
+        let who =
+            if state == NodeState::Sealed { "A sealed server" } else { "A server that is not initialised" };
         let (severity, reason) = match server.replicas() {
             ..2 => (
                 Severity::Warning,
@@ -357,7 +361,7 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
         };
         checked
             .add(severity, Code::ReadyWhenSealed, server.set, format!("{who} counts as ready"))
-            .why(reason)
+            .reason(reason)
             .seen(test.describe(NAME, state))
             .fix(
                 fix.clone().advise(
@@ -366,14 +370,14 @@ pub fn readiness(server: &Server, checked: &mut Checked) {
             );
     }
     if let Some(state) = standbys.into_iter().find(|state| !test.passes(*state)) {
-        let who = if state == State::Standby { "standbys" } else { "performance standbys" };
+        let who = if state == NodeState::Standby { "standbys" } else { "performance standbys" };
         checked
             .warn(
                 Code::StandbyNotReady,
                 server.set,
                 format!("The {who} never become ready, so drains and updates hang"),
             )
-            .why(
+            .reason(
                 "the budget counts them as away, and a StatefulSet that starts its pods in order waits for \
                  them",
             )

@@ -46,7 +46,7 @@ enum Side {
 impl Side {
     /// What a container has once the defaults are filled in. A limit without a request is a request too.
     fn amount(self, server: &Server, container: &Container, resource: &str) -> Option<u128> {
-        let own = container.resources.clone().unwrap_or_default();
+        let resources = container.resources.clone().unwrap_or_default();
         let default = |(_, item): (_, &LimitRangeItem)| {
             let limit = in_map(&item.default, resource).or(in_map(&item.max, resource));
             if self == Self::Limits {
@@ -55,8 +55,10 @@ impl Side {
                 in_map(&item.default_request, resource).or(limit).or(in_map(&item.min, resource))
             }
         };
-        let request = if self == Self::Requests { in_map(&own.requests, resource) } else { None };
-        request.or(in_map(&own.limits, resource)).or_else(|| ranges(server, "Container").find_map(default))
+        let request = if self == Self::Requests { in_map(&resources.requests, resource) } else { None };
+        request
+            .or(in_map(&resources.limits, resource))
+            .or_else(|| ranges(server, "Container").find_map(default))
     }
 
     /// Init containers run before the others, unless they are sidecars.
@@ -104,7 +106,7 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                     })
                     .collect(),
             };
-            for (who, place, [request, limit]) in subjects {
+            for (who, location, [request, limit]) in subjects {
                 let min = in_map(&item.min, resource);
                 let max = in_map(&item.max, resource);
                 let ratio = in_map(&item.max_limit_request_ratio, resource);
@@ -126,9 +128,9 @@ pub fn limit_ranges(server: &Server, checked: &mut Checked) {
                 };
                 checked
                     .error(Code::LimitRange, range, REFUSED)
-                    .why(format!("for {resource}, the LimitRange {} makes {who} need {rule}", name(range)))
+                    .reason(format!("for {resource}, the LimitRange {} makes {who} need {rule}", name(range)))
                     .seen(format!("its request is {}, and its limit {}", show(request), show(limit)))
-                    .fix(Fix::by_hand(format!("change {resource} in {place}, or the LimitRange")));
+                    .fix(Fix::by_hand(format!("change {resource} in {location}, or the LimitRange")));
             }
         }
     }
@@ -189,14 +191,18 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
             });
             let of =
                 |pod: &PodSpec| if resource == "pods" { 1_000 } else { side.of_pod(server, pod, resource) };
-            let own = server
+            let of_pods = server
                 .pods()
                 .into_iter()
                 .filter_map(|pod| pod.spec.as_ref())
                 .map(of)
                 .fold(0, u128::saturating_add);
-            let others =
-                quota.status.as_ref().and_then(|it| in_map(&it.used, key)).unwrap_or(0).saturating_sub(own);
+            let others = quota
+                .status
+                .as_ref()
+                .and_then(|it| in_map(&it.used, key))
+                .unwrap_or(0)
+                .saturating_sub(of_pods);
             let needed = of(server.pod_spec()).saturating_mul(server.replicas().into());
             let field = format!("{}.{resource}", if side == Side::Limits { "limits" } else { "requests" });
             let (seen, advice) = match lacking {
@@ -217,7 +223,7 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
             };
             checked
                 .error(Code::Quota, quota, REFUSED)
-                .why(format!(
+                .reason(format!(
                     "the ResourceQuota {} limits {key}, which only new pods have to meet",
                     name(quota)
                 ))
@@ -230,11 +236,11 @@ pub fn quotas(server: &Server, checked: &mut Checked) {
 pub fn memory_limit(server: &Server, checked: &mut Checked) {
     /// Half of the limit that the official charts give as an example, in thousandths of a byte.
     const TOO_SMALL: u128 = 128_000 << 20;
-    let limit = server.container.resources.as_ref().and_then(|own| in_map(&own.limits, "memory"));
+    let limit = server.container.resources.as_ref().and_then(|resources| in_map(&resources.limits, "memory"));
     let Some(limit) = limit.filter(|limit| (1..=TOO_SMALL).contains(limit)) else { return };
     checked
         .warn(Code::SmallMemoryLimit, server.set, "A busy server can be killed")
-        .why("its memory limit leaves it almost no room")
+        .reason("its memory limit leaves it almost no room")
         .seen(format!("the container {} is limited to {}", server.container_name(), shown("memory", limit)))
         .fix(Fix::by_hand(
             "raise the memory limit in server.resources well above what the servers use at their peak",
@@ -251,15 +257,15 @@ pub fn resources(server: &Server, checked: &mut Checked) {
                 server.set,
                 "When a node runs out of memory, the server is among the first to be ended",
             )
-            .why("pods without a request come first when a node needs memory back")
+            .reason("pods without a request come first when a node needs memory back")
             .seen(format!("the container {name} requests no memory"))
             .fix(
                 Fix::set("server.resources.requests.memory", "256Mi")
                     .advise("request more if yours uses more"),
             );
     }
-    let own = container.resources.clone().unwrap_or_default();
-    let Some(limit) = own.limits.as_ref().and_then(|limits| limits.get("cpu")) else { return };
+    let resources = container.resources.clone().unwrap_or_default();
+    let Some(limit) = resources.limits.as_ref().and_then(|limits| limits.get("cpu")) else { return };
     // A namespace that demands the limit would refuse the pod without it.
     let demands = |quota: &ResourceQuota| {
         quota.spec.as_ref().is_some_and(|spec| in_map(&spec.hard, "limits.cpu").is_some())
@@ -269,7 +275,7 @@ pub fn resources(server: &Server, checked: &mut Checked) {
     {
         return;
     }
-    let fix = match in_map(&own.requests, "cpu") {
+    let fix = match in_map(&resources.requests, "cpu") {
         Some(_) => Fix::default(),
         None => Fix::set("server.resources.requests.cpu", limit.0.as_str()),
     };
@@ -280,7 +286,7 @@ pub fn resources(server: &Server, checked: &mut Checked) {
             server.set,
             "A burst of requests can make the server stand still",
         )
-        .why("a server that has used up its processor time waits for more, heartbeats included")
+        .reason("a server that has used up its processor time waits for more, heartbeats included")
         .seen(format!("the container {name} has a cpu limit of {}", limit.0))
         .fix(
             fix.and(Change::Remove { key: "server.resources.limits.cpu".into() })

@@ -31,7 +31,7 @@ pub fn location(server: &Server, checked: &mut Checked) {
         {
             format!("{path} is on the volume {}, which ends with its pod", volume.name)
         }
-        Some(place) => return on_lasting_volume(server, storage, &path, &place, checked),
+        Some(location) => return on_lasting_volume(server, storage, &path, &location, checked),
     };
     checked
         .error(
@@ -39,7 +39,7 @@ pub fn location(server: &Server, checked: &mut Checked) {
             server.set,
             "A server cannot keep its data: it does not start, or loses it with its pod",
         )
-        .why("it stores its data itself, and not on a volume that it can write and that outlives the pod")
+        .reason("it stores its data itself, and not on a volume that it can write and that outlives the pod")
         .seen(seen)
         .fix(give_volume(server, &path));
 }
@@ -60,10 +60,10 @@ pub fn default_consul(server: &Server, checked: &mut Checked) {
 
 fn give_volume(server: &Server, path: &str) -> Fix {
     let mounts = items(&server.container.volume_mounts);
-    if let Some(own) = mounts.iter().find(|it| absolute(server, &it.mount_path).starts_with(path)) {
+    if let Some(store_mount) = mounts.iter().find(|it| absolute(server, &it.mount_path).starts_with(path)) {
         let advice = format!(
             "take the mount {} out of server.volumeMounts, and use server.dataStorage for {path}",
-            own.name
+            store_mount.name
         );
         return Fix::by_hand(advice).advise(SAVE_FIRST);
     }
@@ -99,26 +99,32 @@ fn retention(server: &Server, checked: &mut Checked) {
     let fix = Fix::set(&key(field), "Retain");
     checked
         .warn(Code::VolumesDeleted, server.set, format!("{event} deletes the store"))
-        .why(format!("the claims of its volumes are deleted together with {owner}"))
+        .reason(format!("the claims of its volumes are deleted together with {owner}"))
         .seen(format!("persistentVolumeClaimRetentionPolicy has {field}: Delete"))
         .fix(deleting[1..].iter().fold(fix, |fix, (other, ..)| fix.and_set(&key(other), "Retain")));
 }
 
-fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Mounted, checked: &mut Checked) {
-    let Some(volume) = place.volume else {
+fn on_lasting_volume(
+    server: &Server,
+    storage: &Stanza,
+    path: &str,
+    location: &Mounted,
+    checked: &mut Checked,
+) {
+    let Some(volume) = location.volume else {
         retention(server, checked);
         let is_prepared = server.has_sidecars() || server.process.does_more;
-        let is_below = absolute(server, &place.mount.mount_path).as_os_str() != path;
+        let is_below = absolute(server, &location.mount.mount_path).as_os_str() != path;
         if server.product == Product::Vault && storage.is("raft") && is_below && !is_prepared {
-            let text = format!("for a new cluster, set `path` to {}", place.mount.mount_path);
+            let text = format!("for a new cluster, set `path` to {}", location.mount.mount_path);
             checked
                 .error(
                     Code::StoreFolderMissing,
                     server.holder_of(storage.at.path),
                     "A server with a new volume does not start",
                 )
-                .why("Vault does not make the folder of its store")
-                .seen(format!("the store is at {path}, and the volume at {}", place.mount.mount_path))
+                .reason("Vault does not make the folder of its store")
+                .seen(format!("the store is at {path}, and the volume at {}", location.mount.mount_path))
                 .fix(server.edit_at(storage.at, text).advise(
                     "with data, keep the path, and make the folder in one of server.extraInitContainers",
                 ));
@@ -136,18 +142,18 @@ fn on_lasting_volume(server: &Server, storage: &Stanza, path: &str, place: &Moun
                 server.set,
                 "A pod that starts on another node does not find its data",
             )
-            .why("its store is a folder of the node")
+            .reason("its store is a folder of the node")
             .seen(format!("{path} is on the hostPath volume {}", volume.name))
             .fix(fix.advise(SAVE_FIRST));
     } else if volume.persistent_volume_claim.is_none() && volume.nfs.is_none() {
         checked.cannot_see(format!("whether the volume {} outlives its pod", volume.name));
     } else if server.replicas() > 1
-        && place.mount.sub_path_expr.is_none()
+        && location.mount.sub_path_expr.is_none()
         && !path.contains(&server.pod_names()[0])
     {
         checked
             .error(Code::SharedVolume, server.set, "All servers use the same store")
-            .why(
+            .reason(
                 "each needs its own: Raft locks its files against a second server, and other storage is \
                  corrupted by one",
             )

@@ -63,7 +63,7 @@ pub fn schemes(server: &Server, checked: &mut Checked) {
     let finding = checked.add(severity, Code::TlsMismatch, server.set, what);
     finding.harm = harm;
     finding
-        .why(
+        .reason(
             "a listener speaks either TLS or plain HTTP; a pod whose probe fails never becomes ready, or is \
              restarted",
         )
@@ -82,7 +82,7 @@ pub fn files(server: &Server, checked: &mut Checked) {
         if !missing.is_empty() {
             checked
                 .error(Code::FileNotMounted, server.set, what)
-                .why("a file of TLS is on none of the container's volumes")
+                .reason("a file of TLS is on none of the container's volumes")
                 .seen(missing.join(", "))
                 .fix(Fix::by_hand(
                     "correct the path, or mount the Secret there with server.volumes and server.volumeMounts",

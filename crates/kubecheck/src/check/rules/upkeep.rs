@@ -9,11 +9,11 @@ use k8s_openapi::api::core::v1::Container;
 /// The other containers that run beside the server.
 fn sidecars<'s>(server: &Server<'s>) -> impl Iterator<Item = &'s Container> + use<'s> {
     let pod = server.pod_spec();
-    let own = server.container_name();
+    let container_name = server.container_name();
     // Older versions of the API have no `restartPolicy`, which tells a sidecar from a container that ends.
     let lasting =
         items(&pod.init_containers).iter().filter(|it| serde_json::json!(it)["restartPolicy"] == "Always");
-    pod.containers.iter().filter(move |it| it.name != own).chain(lasting)
+    pod.containers.iter().filter(move |it| it.name != container_name).chain(lasting)
 }
 
 /// Whether it has nothing but the audit volume, and a script of its own without a signal.
@@ -30,11 +30,11 @@ pub fn certificates(server: &Server, checked: &mut Checked) {
     let stale = server.config.all("listener").filter(|it| it.is_on("tls_disable") == Some(false)).find_map(
         |listener| {
             let path = listener.get("tls_cert_file")?.text()?;
-            let place = mounted(server, &path)?;
-            let is_renewed = place
+            let location = mounted(server, &path)?;
+            let is_renewed = location
                 .volume
                 .is_some_and(|it| it.secret.is_some() || it.projected.is_some() || it.csi.is_some());
-            let has_sub_path = place.mount.sub_path.is_some() || place.mount.sub_path_expr.is_some();
+            let has_sub_path = location.mount.sub_path.is_some() || location.mount.sub_path_expr.is_some();
             let is_loaded = may_signal || listener.is_on("tls_auto_reload") == Some(true);
             if is_renewed && (has_sub_path || !is_loaded) {
                 Some((path, has_sub_path, is_loaded))
@@ -65,7 +65,7 @@ pub fn certificates(server: &Server, checked: &mut Checked) {
             server.set,
             "A renewed certificate is never served, so clients fail when the old one expires",
         )
-        .why(
+        .reason(
             "a server keeps the certificate that it has loaded; `vaultquake run renewed-never-loaded` shows \
              the outage",
         )
@@ -93,7 +93,7 @@ pub fn audit_volume(server: &Server, checked: &mut Checked) {
             server.set,
             "The audit volume fills up, and then the server refuses requests",
         )
-        .why("a server never rotates its audit file, and serves nothing that it cannot log")
+        .reason("a server never rotates its audit file, and serves nothing that it cannot log")
         .seen(format!("no other container mounts the volume {} at {}", mount.name, mount.mount_path))
         .fix(Fix::by_hand(
             "let one of server.extraContainers rotate the file and send SIGHUP, with shareProcessNamespace; \
@@ -111,7 +111,7 @@ pub fn image_capability(server: &Server, checked: &mut Checked) {
                 server.set,
                 "The server does not start: `operation not permitted`",
             )
-            .why(
+            .reason(
                 "the program in this image needs the capability IPC_LOCK, even with `disable_mlock` \
                  (hashicorp/vault#31977; read, not run)",
             )

@@ -81,9 +81,9 @@ fn fix(checked: &Checked) -> String {
 }
 
 #[track_caller]
-fn expect_unknown(checked: &Checked, words: &str) {
+fn expect_unknown(checked: &Checked, expected: &str) {
     assert_eq!((problems(checked), &checked.not_checked), (String::new(), &Vec::new()));
-    assert!(checked.unknown.iter().any(|it| it.contains(words)), "{words}: {:?}", checked.unknown);
+    assert!(checked.unknown.iter().any(|it| it.contains(expected)), "{expected}: {:?}", checked.unknown);
 }
 
 #[test]
@@ -152,8 +152,12 @@ fn drains_and_updates_are_judged() {
         (&[("Seconds: 10", "Seconds: 5"), ("sleep 5 && kill $(pidof bao)", "kill 1; sleep 9")], ""),
         (&[TWO], "outage too-few-replicas, outage budget-too-large"),
     ]);
-    let own = checked(&[("podAntiAffinity:", "podAffinity:")]).findings[0].fix.values().unwrap();
-    assert_eq!(own["server"]["affinity"].as_object().unwrap().len(), 2, "the user's own rules are kept");
+    let fix_values = checked(&[("podAntiAffinity:", "podAffinity:")]).findings[0].fix.values().unwrap();
+    assert_eq!(
+        fix_values["server"]["affinity"].as_object().unwrap().len(),
+        2,
+        "the user's own rules are kept"
+    );
 }
 
 #[test]

@@ -169,10 +169,10 @@ fn a_snapshot_job_must_reach_the_leader() {
         )
     };
     let old = (":2.7.2", ":2.4.4");
-    let own = ("image: openbao-snapshot-agent", "args: [bao operator raft snapshot save a]");
+    let replacement = ("image: openbao-snapshot-agent", "args: [bao operator raft snapshot save a]");
     expect(&[
         (&[old, (END, &job("openbao"))], "risk snapshot-from-standby"),
-        (&[old, (END, &job("openbao")), own], "risk snapshot-from-standby"),
+        (&[old, (END, &job("openbao")), replacement], "risk snapshot-from-standby"),
         (&[old, (END, &job("openbao-active"))], ""),
         (&[old, (END, &job("openbao")), ("openbao-snapshot-agent", "other")], ""),
         (&[(END, &job("openbao"))], ""),

@@ -115,9 +115,9 @@ impl Clients<'_> {
     /// A secret is used outside the cluster. So it counts as in use as long as its token is.
     fn usage_of_secret(&self, lease: &Lease) -> Option<EndingUsage> {
         let history = &self.search.history;
-        let own = self.secrets.usage(holder(lease), lease.logged.as_ref(), Supply::Fetched);
+        let usage = self.secrets.usage(holder(lease), lease.logged.as_ref(), Supply::Fetched);
         let Some(Token { client, logged_as, .. }) = lease.parent.as_deref() else {
-            return own.or(Some(Unknown));
+            return usage.or(Some(Unknown));
         };
         let of_token =
             self.tokens.usage(*client, logged_as.map(|key| &history.tokens[&key]), Supply::Fetched);
@@ -128,9 +128,9 @@ impl Clients<'_> {
         let fetches_again =
             fetches.is_some_and(|it| it.last.duration_since(it.first.min(lease.issued)) > pause);
         match of_token {
-            _ if fetches_again => own.or(Some(Reissued)),
+            _ if fetches_again => usage.or(Some(Reissued)),
             Some(InUse) => Some(InUse),
-            _ => own.or(Some(Unknown)),
+            _ => usage.or(Some(Unknown)),
         }
     }
 

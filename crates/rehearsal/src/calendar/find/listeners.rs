@@ -63,8 +63,8 @@ pub fn find(search: &Search, issuers: &[Certificate]) {
         };
         if *is_client_ca {
             bundle.iter().for_each(|it| add(it.end(&[]), usage_in_bundle(it, &bundle, Configured)));
-        } else if let Some(own) = bundle.first() {
-            add(own.end(&bundle).min(own.end(&[&bundle, issuers].concat())), Configured);
+        } else if let Some(leaf) = bundle.first() {
+            add(leaf.end(&bundle).min(leaf.end(&[&bundle, issuers].concat())), Configured);
         }
     }
 }

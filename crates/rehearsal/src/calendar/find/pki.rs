@@ -229,8 +229,8 @@ impl<'e> Engine<'e> {
         let path = format!("{}issuer/{}", self.mount.path, issuer.name);
         let uses: Vec<_> = uses.iter().filter(|used| used.issuer.id == issuer.id).collect();
         // Clients get the chain of this mount, even if another has a newer one.
-        let own: Vec<_> = self.certificates().collect();
-        let pool = if certificate.missing_root(&own).is_none() { &own } else { all };
+        let certificates: Vec<_> = self.certificates().collect();
+        let pool = if certificate.missing_root(&certificates).is_none() { &certificates } else { all };
         let usage = |at| match uses.iter().any(|used| used.logged.is_some()) {
             true => InUse,
             false if at < search.snapshot => Past,

@@ -132,7 +132,7 @@ impl<'s> Search<'s> {
         scope.examined = self.examined.into_inner();
         let mut found: Vec<_> = self.found.into_inner().into_values().collect();
         found.sort_by_key(|found| found.ending.at);
-        let gap = |(verdict, path, why)| CalendarGap { verdict, path, why, accepted: None };
+        let gap = |(verdict, path, reason)| CalendarGap { verdict, path, why: reason, accepted: None };
         (found, self.gaps.into_inner().into_iter().map(gap).collect())
     }
 
@@ -152,9 +152,9 @@ impl<'s> Search<'s> {
             found.subject = None;
         }
         match self.found.borrow_mut().entry(Likeness::new(ending)) {
-            Entry::Vacant(place) => drop(place.insert(found)),
-            Entry::Occupied(place) => {
-                let first = place.into_mut();
+            Entry::Vacant(slot) => drop(slot.insert(found)),
+            Entry::Occupied(slot) => {
+                let first = slot.into_mut();
                 let mut clients = std::mem::take(&mut first.ending.clients);
                 clients.extend(std::mem::take(&mut found.ending.clients));
                 // The clients of one PKI role are not several roles.

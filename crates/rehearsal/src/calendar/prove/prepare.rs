@@ -198,13 +198,14 @@ impl<'p> Preparer<'p> {
         let expiring = if part == LoginPart::Authority { &mut authority } else { &mut client };
         expiring.not_after = date_time_ymd(1970, 1, 1) + date.as_duration().unsigned_abs();
         let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
-        let own = client.signed_by(&key, &authority)?.pem();
-        let trusted = if part == LoginPart::Pinned { own.clone() } else { authority.pem() };
+        let certificate_pem = client.signed_by(&key, &authority)?.pem();
+        let trusted = if part == LoginPart::Pinned { certificate_pem.clone() } else { authority.pem() };
         self.server
             .write(&format!("{mount}certs/{name}"), json!({ "certificate": trusted }))
             .await
             .ok_or(NOT_PREPARED)?;
-        let certificate = Some(ClientCertificate::from_pem(own.as_bytes(), key.serialize_pem().as_bytes())?);
+        let certificate =
+            Some(ClientCertificate::from_pem(certificate_pem.as_bytes(), key.serialize_pem().as_bytes())?);
         let login = Request::new(Operation::Login, format!("{mount}login"), json!({ "name": name }));
         let sender = Sender::Login("a stand-in certificate and role of the same date");
         Ok(Trial::new(Request { certificate, ..login }, sender, &["certificate has expired"]))

@@ -234,8 +234,8 @@ impl CopiedCluster {
     }
 
     /// Notes why the rehearsal cannot go on. The first reason is kept.
-    pub fn broke_off(&self, stage: CopyStage, by: Cause, why: String) {
-        self.record().broken_off.get_or_insert(Aborted { stage, by, why });
+    pub fn broke_off(&self, stage: CopyStage, by: Cause, reason: String) {
+        self.record().broken_off.get_or_insert(Aborted { stage, by, why: reason });
     }
 
     /// Forms a cluster of the old version from the snapshot, which its first node may have restored already.
@@ -401,10 +401,10 @@ impl CopiedCluster {
         self.seal.iter().for_each(|seal| seal::without_closed_opening(seal, &mut logs));
         let mut facts = self.record();
         // The server says why it did not serve. A time limit does not.
-        if let (RollbackResult::Refused { why }, Some(logged)) =
+        if let (RollbackResult::Refused { why: reason }, Some(logged)) =
             (&mut facts.way_back, new_on_the_way_back(&logs))
         {
-            *why = logged;
+            *reason = logged;
         }
         facts.logs = logs;
         facts.attempts = attempts;

@@ -38,18 +38,18 @@ pub struct SingleNode {
 }
 
 impl SingleNode {
-    /// Writes its files into `place`, and does not start it. Of the scenario only the settings of the servers
+    /// Writes its files into `folder`, and does not start it. Of the scenario only the settings of the servers
     /// are used.
     pub fn prepare(
         copied: &Arc<CopiedCluster>,
         program: (&Path, &Server),
         scenario: &Scenario,
-        place: &RunFolder,
+        folder: &RunFolder,
     ) -> Result<Self> {
         let mut scenario = scenario.clone();
         scenario.blueprint.nodes = 1;
         scenario.server.performance_multiplier = Some(1);
-        let (cluster, _ports) = prepare_nodes(copied, program, None, &scenario, place)?;
+        let (cluster, _ports) = prepare_nodes(copied, program, None, &scenario, folder)?;
         let store = cluster.store(&first_node(&cluster)?.id).ok_or("a node has no store")?;
         Ok(Self { cluster, store, _ports })
     }
@@ -64,22 +64,22 @@ impl SingleNode {
     }
 }
 
-/// Writes the files of the scenario's nodes into `place`, and does not start them. Keep the ports as long as
+/// Writes the files of the scenario's nodes into `folder`, and does not start them. Keep the ports as long as
 /// they may run.
 pub(crate) fn prepare_nodes(
     copied: &Arc<CopiedCluster>,
     (binary, server): (&Path, &Server),
     upgrade_to: Option<&Path>,
     scenario: &Scenario,
-    place: &RunFolder,
+    folder: &RunFolder,
 ) -> Result<(ProcessCluster, Vec<ReservedPort>)> {
     let mut blueprint = scenario.blueprint.clone();
     // The store brings its own audit devices.
     blueprint.audit.clear();
     let tuning = copied.tuned(ServerTuning { audit_by_api: server.is_vault(), ..scenario.server.clone() });
     let absolute = |path| std::path::absolute(path).context("cannot find the run folder");
-    let private = absolute(place.private())?;
-    let logs = absolute(place.logs())?;
+    let private = absolute(folder.private())?;
+    let logs = absolute(folder.logs())?;
     let mut deployment = scenario.deployment.clone();
     if deployment.hosts.are_used()
         && let Some(config) = &mut deployment.config

@@ -3,7 +3,7 @@
 mod known_messages;
 mod parse_line;
 
-use parse_line::{Line, general, general_logger, parsed};
+use parse_line::{LogLine, general, general_logger, parsed};
 use std::collections::BTreeMap;
 use vaultquake_cluster::server_log::without_credentials;
 use vaultquake_model::{CopyStage, EgressAttempt, LogGroup, LogLevel};
@@ -17,7 +17,7 @@ pub fn group(text: &str) -> Vec<LogGroup> {
     let mut groups: BTreeMap<(LogLevel, String, String), LogGroup> = BTreeMap::new();
     for entry in entries(text) {
         let (level, logger, raw_message) = match parsed(&entry) {
-            Some(Line { level, logger, message: raw_message }) => (level, logger, raw_message),
+            Some(LogLine { level, logger, message: raw_message }) => (level, logger, raw_message),
             None if is_last_word(&entry) => (LogLevel::Fatal, "", entry.as_str()),
             None => continue,
         };
@@ -45,7 +45,7 @@ pub fn group(text: &str) -> Vec<LogGroup> {
 pub fn attempts(stage: CopyStage, text: &str) -> Vec<EgressAttempt> {
     let mut found: BTreeMap<(&str, String), u64> = BTreeMap::new();
     for entry in entries(text) {
-        let Some(Line { logger, message: raw_message, .. }) = parsed(&entry) else { continue };
+        let Some(LogLine { logger, message: raw_message, .. }) = parsed(&entry) else { continue };
         let is_outside = ["expiration", "secrets", "auth", "audit", "rollback", "rotation", "identity"]
             .iter()
             .any(|part| logger.starts_with(part));

@@ -2,7 +2,7 @@
 
 use vaultquake_model::LogLevel;
 
-pub struct Line<'l> {
+pub struct LogLine<'l> {
     pub level: LogLevel,
     pub logger: &'l str,
     /// The rest of the line, with its fields.
@@ -10,7 +10,7 @@ pub struct Line<'l> {
 }
 
 /// A warning or an error: `2026-11-22T14:16:28.500Z [ERROR] core: failed to create mount entry: path=aws/`.
-pub fn parsed(line: &str) -> Option<Line<'_>> {
+pub fn parsed(line: &str) -> Option<LogLine<'_>> {
     if !line.starts_with(|first: char| first.is_ascii_digit()) {
         return None;
     }
@@ -23,8 +23,8 @@ pub fn parsed(line: &str) -> Option<Line<'_>> {
     };
     let message = message.trim_start();
     match message.split_once(": ") {
-        Some((logger, message)) if !logger.contains([' ', '=']) => Some(Line { level, logger, message }),
-        _ => Some(Line { level, logger: "", message }),
+        Some((logger, message)) if !logger.contains([' ', '=']) => Some(LogLine { level, logger, message }),
+        _ => Some(LogLine { level, logger: "", message }),
     }
 }
 
@@ -33,7 +33,7 @@ pub fn from_json(line: &str) -> Option<String> {
     let fields: serde_json::Map<_, _> = serde_json::from_str(line).ok()?;
     let text = |name: &str| fields.get(name)?.as_str();
     let logger = text("@module").map(|name| format!("{name}: ")).unwrap_or_default();
-    let own = fields.iter().filter(|(name, _)| !name.starts_with('@')).map(|(name, value)| {
+    let pairs = fields.iter().filter(|(name, _)| !name.starts_with('@')).map(|(name, value)| {
         match value.as_str().filter(|word| !word.contains(char::is_whitespace)) {
             Some(word) => format!(" {name}={word}"),
             None => format!(" {name}={value}"),
@@ -42,7 +42,7 @@ pub fn from_json(line: &str) -> Option<String> {
     let time = text("@timestamp")?;
     let level = text("@level")?.to_uppercase();
     let message = text("@message")?;
-    Some(format!("{time} [{level}] {logger}{message}:{}", own.collect::<String>()))
+    Some(format!("{time} [{level}] {logger}{message}:{}", pairs.collect::<String>()))
 }
 
 /// Replaces what varies between two messages that say the same: numbers, names in quotation marks, paths,

@@ -3,7 +3,7 @@
 use super::evidence::Evidence;
 use super::logged_use::Users;
 use super::object::{Object, Subject};
-use super::settings::{Setting, differing};
+use super::settings::{ChangedSetting, differing};
 use crate::replay::policy_parser::covers;
 use crate::replay::read_access_config::Mount;
 use crate::replay::request::{filled, strings};
@@ -93,13 +93,14 @@ impl Evidence<'_> {
                 let keys = ["allowed_names", "allowed_common_names", "allowed_dns_sans", "allowed_uri_sans"];
                 let admitted = keys.map(|key| strings(&login.settings[key])).concat();
                 admitted.is_empty()
-                    || admitted
-                        .iter()
-                        .any(|name| is_issued(name) || issued.iter().any(|own| fits_glob(name, &filled(own))))
+                    || admitted.iter().any(|name| {
+                        is_issued(name)
+                            || issued.iter().any(|issued_name| fits_glob(name, &filled(issued_name)))
+                    })
             })
     }
 
-    pub(super) fn addition(&self, object: &Object, settings: &[Setting], edit: &mut Edit) {
+    pub(super) fn addition(&self, object: &Object, settings: &[ChangedSetting], edit: &mut Edit) {
         match &object.subject {
             Subject::InEngine(mount, name) => edit.impacts.push(self.new_in_engine(mount, name, object)),
             Subject::Role if object.path.contains("auth/token/roles/") => {
@@ -114,7 +115,7 @@ impl Evidence<'_> {
         }
         let mut limits: Vec<_> = settings
             .iter()
-            .filter(|Setting { name, .. }| {
+            .filter(|ChangedSetting { name, .. }| {
                 is_restriction(name)
                     || name.starts_with("allow_")
                     || GRANTING.iter().any(|end| name.ends_with(end))
@@ -122,13 +123,13 @@ impl Evidence<'_> {
             .collect();
         limits.sort_by_key(|setting| !admits_all(setting));
         edit.settings = limits.iter().map(|setting| setting.shown(&object.returned)).collect();
-        for Setting { name, .. } in limits.into_iter().filter(|setting| admits_all(setting)) {
+        for ChangedSetting { name, .. } in limits.into_iter().filter(|setting| admits_all(setting)) {
             let reason = Phrase::new("Its % admits every name", &[name]);
             edit.impacts.push(Impact::new(Gained, reason).for_setting(name));
         }
     }
 
-    fn unbound(&self, object: &Object, settings: &[Setting]) -> Option<Impact> {
+    fn unbound(&self, object: &Object, settings: &[ChangedSetting]) -> Option<Impact> {
         let role = self.change.surveys[1].roles.get(&object.path)?;
         let is_bound =
             settings.iter().any(|setting| setting.is_binding() && setting.name != "bound_audiences");
@@ -154,15 +155,19 @@ impl Evidence<'_> {
         let is_trust_new =
             old.roles.get(path).is_some_and(|before| before.certificate() != role.certificate());
         let users = self.users(|used| {
-            let own = used.role.as_ref().filter(|own| *own != path).and_then(|own| old.roles.get(own));
-            let Some(own) =
-                own.filter(|own| used.is_login && used.names_no_role && own.mount.path == role.mount.path)
-            else {
+            let used_role = used
+                .role
+                .as_ref()
+                .filter(|candidate| *candidate != path)
+                .and_then(|candidate| old.roles.get(candidate));
+            let Some(used_role) = used_role.filter(|used_role| {
+                used.is_login && used.names_no_role && used_role.mount.path == role.mount.path
+            }) else {
                 return false;
             };
             used.alias.as_ref().is_none_or(|name| {
                 let fits = names.is_empty() || names.iter().any(|pattern| fits_glob(pattern, name));
-                fits && (asks_more || is_trust_new || own.certificate() != role.certificate())
+                fits && (asks_more || is_trust_new || used_role.certificate() != role.certificate())
             })
         });
         let Some(users) = users else {
@@ -215,7 +220,7 @@ impl Evidence<'_> {
     }
 }
 
-fn admits_all(Setting { name, values: [_, value] }: &Setting) -> bool {
+fn admits_all(ChangedSetting { name, values: [_, value] }: &ChangedSetting) -> bool {
     let is_wildcard = |value: &Value| value == "*" || strings(value).iter().any(|item| item == "*");
     let has_wildcard =
         value.as_object().map_or(is_wildcard(value), |claims| claims.values().all(is_wildcard));

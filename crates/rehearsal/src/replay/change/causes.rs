@@ -169,8 +169,8 @@ impl<'c> Causes<'c> {
         let group = self.find(|object| {
             let Subject::Group(id) = &object.subject else { return false };
             let groups = [0, 1].map(|side| {
-                let own = &self.change.surveys[side].groups.get(id)?.name;
-                sides[side].groups.iter().find(|(_, group)| group.name == *own)
+                let group_name = &self.change.surveys[side].groups.get(id)?.name;
+                sides[side].groups.iter().find(|(_, group)| group.name == *group_name)
             });
             let gives = |side: usize| {
                 groups[side].is_some_and(|(id, _)| {

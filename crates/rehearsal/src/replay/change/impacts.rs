@@ -5,7 +5,7 @@ use super::evidence::Evidence;
 use super::logged_use::{Lifetime, Use};
 use super::losses::{REPLAYED, removal};
 use super::object::{Object, Subject};
-use super::settings::{Setting, checksum, differing};
+use super::settings::{ChangedSetting, checksum, differing};
 use super::store::Change;
 use crate::json::members;
 use crate::replay::client_identity::Client;
@@ -237,7 +237,7 @@ impl Evidence<'_> {
         }
     }
 
-    fn networks(&self, role: &str, setting: &Setting) -> Vec<Impact> {
+    fn networks(&self, role: &str, setting: &ChangedSetting) -> Vec<Impact> {
         let [Some(old), Some(new)] = setting.values.each_ref().map(Networks::parse) else {
             return vec![Impact::new(Undecided, "One of its items is no network")];
         };
@@ -366,7 +366,7 @@ impl Evidence<'_> {
         }
         let mut titles = Vec::new();
         let settings = differing(&sides);
-        for setting @ Setting { values: [before, after], .. } in &settings {
+        for setting @ ChangedSetting { values: [before, after], .. } in &settings {
             let [old, new] = [before, after].map(|ids| strings(ids).into_iter().collect::<BTreeSet<_>>());
             let moves = old
                 .difference(&new)

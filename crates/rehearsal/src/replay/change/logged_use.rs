@@ -11,9 +11,9 @@ use ring::hmac;
 use serde_json::Value;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
-use vaultquake_auditlog::{self as auditlog, Outcome, Sighting, Sightings};
+use vaultquake_auditlog::{self as auditlog, LoggedOutcome, Observation, Observations};
 use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, Undecided};
-use vaultquake_model::{ClientName, Impact, lifetime_words};
+use vaultquake_model::{ClientName, Impact, describe_lifetime};
 
 const SECOND_US: i64 = 1_000_000;
 /// A longer silence is taken for missing files.
@@ -24,7 +24,7 @@ pub type Users = Vec<(ClientName, u64)>;
 pub struct LoggedUse {
     /// By their index in the traffic.
     requests: Vec<Use>,
-    sightings: Sightings,
+    observations: Observations,
     salts: Vec<hmac::Key>,
 }
 
@@ -93,7 +93,7 @@ impl LoggedUse {
     pub fn uses(traffic: &auditlog::Traffic) -> Vec<Use> {
         let used = |request: &auditlog::Request| Use {
             path: format!("{}{}", request.namespace, request.path),
-            succeeded: if matches!(request.outcome, Outcome::Denied | Outcome::Failed) {
+            succeeded: if matches!(request.outcome, LoggedOutcome::Denied | LoggedOutcome::Failed) {
                 0
             } else {
                 request.times
@@ -111,13 +111,13 @@ impl LoggedUse {
     }
 
     pub fn days(&self) -> u64 {
-        let hours = self.sightings.hours.iter();
+        let hours = self.observations.hours.iter();
         let gaps = hours.clone().zip(hours.skip(1)).map(|(hour, next)| next - hour);
         (gaps.filter(|gap| *gap <= GAP_HOURS_MAX).sum::<i64>() / 24) as u64
     }
 
     pub fn new(
-        (mut requests, sightings, salts): (Vec<Use>, Sightings, Vec<hmac::Key>),
+        (mut requests, sightings, salts): (Vec<Use>, Observations, Vec<hmac::Key>),
         logged: &[Logged],
         clients: &[Client],
         survey: &Survey,
@@ -140,7 +140,7 @@ impl LoggedUse {
                 }
             };
         }
-        Self { requests, sightings, salts }
+        Self { requests, observations: sightings, salts }
     }
 
     /// Those whose successful requests fit, the busiest first.
@@ -152,22 +152,22 @@ impl LoggedUse {
         self.requests.iter().filter(|used| used.succeeded > 0)
     }
 
-    fn senders<'s>(&self, sightings: impl IntoIterator<Item = &'s Sighting>) -> Users {
+    fn senders<'s>(&self, sightings: impl IntoIterator<Item = &'s Observation>) -> Users {
         sum(sightings.into_iter().map(|sighting| (&self.requests[sighting.request as usize], 1)))
     }
 
     pub fn users_of_token(&self, accessor: &str) -> Users {
         let names: Vec<String> =
             self.salts.iter().map(|salt| hash(salt, accessor)).chain([accessor.to_owned()]).collect();
-        let token = self.sightings.tokens.iter().position(|token| names.contains(&token.accessor));
+        let token = self.observations.tokens.iter().position(|token| names.contains(&token.accessor));
         let Some(token) = token else { return Users::new() };
-        self.senders(self.sightings.all.iter().filter(|sighting| sighting.token == Some(token as u32)))
+        self.senders(self.observations.all.iter().filter(|sighting| sighting.token == Some(token as u32)))
     }
 
     fn shorter_lifetime(&self, old: Lifetime, new: Lifetime, role: &str) -> Impact {
-        let request = |sighting: &Sighting| &self.requests[sighting.request as usize];
-        let mut tokens: BTreeMap<u32, Vec<&Sighting>> = BTreeMap::new();
-        for sighting in self.sightings.all.iter().filter(|it| request(it).succeeded > 0) {
+        let request = |sighting: &Observation| &self.requests[sighting.request as usize];
+        let mut tokens: BTreeMap<u32, Vec<&Observation>> = BTreeMap::new();
+        for sighting in self.observations.all.iter().filter(|it| request(it).succeeded > 0) {
             sighting.token.iter().for_each(|token| tokens.entry(*token).or_default().push(sighting));
         }
         tokens.retain(|_, uses| request(uses[0]).role.as_deref() == Some(role));
@@ -180,9 +180,9 @@ impl LoggedUse {
         for (token, uses) in &tokens {
             let has_login = request(uses[0]).is_login;
             // Other entries cut the time of issue off after its second.
-            let issued = if has_login { None } else { self.sightings.tokens[*token as usize].issued_us };
+            let issued = if has_login { None } else { self.observations.tokens[*token as usize].issued_us };
             let issued = issued.map_or(uses[0].at_us, |issued| (issued + SECOND_US).min(uses[0].at_us));
-            let renews = |used: &Sighting| request(used).path.ends_with("token/renew-self");
+            let renews = |used: &Observation| request(used).path.ends_with("token/renew-self");
             let is_renewed = uses.iter().any(|used| renews(used));
             let mut ends = issued + in_us(new.ttl);
             for (count, used) in (1..).zip(&uses[usize::from(has_login)..]) {
@@ -202,7 +202,7 @@ impl LoggedUse {
         lives.sort_unstable();
         let shortened = [(new.ttl < old.ttl, new.ttl), (new.max < old.max, new.max)]
             .map(|(is, limit)| if is { limit } else { 0 });
-        let log_ends = self.sightings.all.last().map_or(0, |last| last.at_us);
+        let log_ends = self.observations.all.last().map_or(0, |last| last.at_us);
         let is_outlasted = lives
             .first()
             .is_some_and(|(issued, _)| issued + in_us(shortened[0].max(shortened[1])) < log_ends);
@@ -212,7 +212,7 @@ impl LoggedUse {
                 let used = if is_used_up {
                     "more often".to_owned()
                 } else {
-                    format!("after {}", lifetime_words((oldest_us / SECOND_US) as u64))
+                    format!("after {}", describe_lifetime((oldest_us / SECOND_US) as u64))
                 };
                 Impact::new(Lost, format!("A token that the log shows in use {used} would have ended"))
                     .concerning(self.senders(late))
@@ -220,7 +220,7 @@ impl LoggedUse {
             () if renews_late => {
                 Impact::new(Undecided, "Its clients renew too late for that, unless they follow the TTL")
             }
-            () if (is_outlasted || logs_in_again) && !self.sightings.is_partial => {
+            () if (is_outlasted || logs_in_again) && !self.observations.is_partial => {
                 Impact::new(Inferred, "No token in the log is used beyond the new limits")
             }
             () => Impact::new(
@@ -233,22 +233,22 @@ impl LoggedUse {
     /// `networks` are those that the role is bound to now: its logins, and with `binds_tokens` all its
     /// requests.
     pub fn narrower_networks(&self, role: &str, networks: &Networks, binds_tokens: bool) -> Impact {
-        let request = |sighting: &Sighting| &self.requests[sighting.request as usize];
-        let own = self.sightings.all.iter().filter(|it| request(it).succeeded > 0);
-        let own: Vec<_> = own.filter(|it| request(it).role.as_deref() == Some(role)).collect();
+        let request = |sighting: &Observation| &self.requests[sighting.request as usize];
+        let uses = self.observations.all.iter().filter(|it| request(it).succeeded > 0);
+        let uses: Vec<_> = uses.filter(|it| request(it).role.as_deref() == Some(role)).collect();
         let is_admitted =
-            |it: &Sighting| Some(networks.admits(self.sightings.addresses[it.address as usize]?));
+            |it: &Observation| Some(networks.admits(self.observations.addresses[it.address as usize]?));
         let is_refused =
-            |it: &&Sighting| is_admitted(it) == Some(false) && (binds_tokens || request(it).is_login);
-        let refused = self.senders(own.iter().copied().filter(is_refused));
+            |it: &&Observation| is_admitted(it) == Some(false) && (binds_tokens || request(it).is_login);
+        let refused = self.senders(uses.iter().copied().filter(is_refused));
         match () {
             () if !refused.is_empty() => {
                 Impact::new(Lost, "The log has requests from other networks").concerning(refused)
             }
-            () if own.is_empty() || self.sightings.is_partial => {
+            () if uses.is_empty() || self.observations.is_partial => {
                 Impact::new(Undecided, "The log does not show where all its clients are")
             }
-            () if own.iter().all(|it| is_admitted(it) == Some(true)) => {
+            () if uses.iter().all(|it| is_admitted(it) == Some(true)) => {
                 Impact::new(Inferred, "All its requests in the log come from these networks")
             }
             () => Impact::new(Undecided, "Its tokens are used in other networks, which could not log in"),
@@ -261,8 +261,8 @@ impl LoggedUse {
             let fitting = quotas[side].iter().filter(|(_, quota)| {
                 let [scope, role] = ["path", "role"].map(|name| quota[name].as_str().unwrap_or_default());
                 let is_prefix = scope.is_empty() || scope.ends_with(['/', '*']);
-                let has_role =
-                    used.is_login && used.role.as_ref().is_some_and(|own| own.ends_with(&format!("/{role}")));
+                let has_role = used.is_login
+                    && used.role.as_ref().is_some_and(|used_role| used_role.ends_with(&format!("/{role}")));
                 (used.path == scope || is_prefix && used.path.starts_with(scope.trim_end_matches('*')))
                     && (role.is_empty() || has_role)
             });
@@ -276,7 +276,7 @@ impl LoggedUse {
         let mut windows = BTreeMap::<_, VecDeque<i64>>::new();
         let mut refused = Vec::new();
         let mut peak = 0;
-        for sighting in &self.sightings.all {
+        for sighting in &self.observations.all {
             let Some((name, quota)) = of_request[sighting.request as usize] else { continue };
             let window = windows.entry((name, sighting.address)).or_default();
             let begins = sighting.at_us - quota["interval"].as_i64().unwrap_or(1) * SECOND_US;
@@ -292,7 +292,7 @@ impl LoggedUse {
             () if !refused.is_empty() => {
                 Impact::new(Lost, format!("{peak}, so some get 429")).concerning(self.senders(refused))
             }
-            () if self.sightings.is_partial => {
+            () if self.observations.is_partial => {
                 Impact::new(Undecided, "Not all requests of the log could be counted")
             }
             () => Impact::new(Inferred, peak),
@@ -314,7 +314,7 @@ fn sum<'u>(uses: impl Iterator<Item = (&'u Use, u64)>) -> Users {
 mod tests {
     use super::*;
     use serde_json::json;
-    use vaultquake_auditlog::SightedToken;
+    use vaultquake_auditlog::ObservedToken;
 
     const LOGIN: u32 = 0;
     const READ: u32 = 1;
@@ -330,10 +330,10 @@ mod tests {
             succeeded: 1,
             ..Use::default()
         };
-        let mut sightings = Sightings::default();
-        sightings.tokens.push(SightedToken { accessor: "accessor".to_owned(), issued_us: None });
+        let mut sightings = Observations::default();
+        sightings.tokens.push(ObservedToken { accessor: "accessor".to_owned(), issued_us: None });
         sightings.addresses = ["10.0.0.1", "10.9.0.1"].map(|text| text.parse().ok()).to_vec();
-        let sighting = |&(at_s, request, address)| Sighting {
+        let sighting = |&(at_s, request, address)| Observation {
             at_us: at_s * SECOND_US,
             request,
             token: Some(0),
@@ -342,7 +342,7 @@ mod tests {
         sightings.hours = seen.iter().map(|(at_s, ..)| at_s / 3600).collect();
         sightings.all = seen.iter().map(sighting).collect();
         let requests = vec![used("auth/approle/login", true), used("kv/app", false)];
-        LoggedUse { requests, sightings, salts: Vec::new() }
+        LoggedUse { requests, observations: sightings, salts: Vec::new() }
     }
 
     #[test]

@@ -85,13 +85,13 @@ impl Object {
             }
             Subject::Role => {
                 let uses = self.path.replace("token/roles/", "token/create/");
-                [&self.path, &uses].iter().any(|own| format!("{path}/").starts_with(&format!("{own}/")))
+                [&self.path, &uses].iter().any(|prefix| format!("{path}/").starts_with(&format!("{prefix}/")))
             }
             Subject::Other(Some(mount)) if mount.plugin == "identity" && path != self.path => {
                 match below(mount).and_then(|rest| rest.strip_prefix("oidc/token/")) {
                     Some(role) => ["oidc/config", &format!("oidc/role/{role}")]
                         .iter()
-                        .any(|own| self.path.ends_with(own)),
+                        .any(|suffix| self.path.ends_with(suffix)),
                     None => false,
                 }
             }

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_cluster::machine::Sha256;
 use vaultquake_input::is_token;
 use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Undecided};
-use vaultquake_model::{Impact, SettingChange, SettingValue, fits_glob, is_restriction, lifetime_words};
+use vaultquake_model::{Impact, SettingChange, SettingValue, describe_lifetime, fits_glob, is_restriction};
 
 /// A longer word may be an encoded credential.
 const WORD_CHARS_MAX: usize = 200;
@@ -49,20 +49,20 @@ const OF_TRUST: [&str; 10] = [
     "role_id",
 ];
 
-pub struct Setting {
+pub struct ChangedSetting {
     pub name: String,
     /// Null where it is empty. A duration is in seconds.
     pub values: [Value; 2],
 }
 
-pub fn differing(sides: &[Value; 2]) -> Vec<Setting> {
+pub fn differing(sides: &[Value; 2]) -> Vec<ChangedSetting> {
     let [old, new] = sides.each_ref().map(flattened);
     let names: BTreeSet<&String> = old.keys().chain(new.keys()).collect();
     let differing = names
         .into_iter()
         .filter(|name| old.get(*name) != new.get(*name) && !DERIVED.contains(&name.as_str()));
     let values = |name| [&old, &new].map(|side| side.get(name).cloned().unwrap_or_default());
-    differing.map(|name| Setting { name: name.clone(), values: values(name) }).collect()
+    differing.map(|name| ChangedSetting { name: name.clone(), values: values(name) }).collect()
 }
 
 /// Without what is empty, because a newer server writes more fields.
@@ -138,7 +138,9 @@ fn includes(name: &str, is_of_auth: bool, one: &Value, other: &Value) -> bool {
         let patterns = strings(one);
         let items = strings(other);
         let has = |item: &String| {
-            patterns.iter().any(|own| fits_glob(own, item) || name == "certificate" && own.contains(item))
+            patterns
+                .iter()
+                .any(|pattern| fits_glob(pattern, item) || name == "certificate" && pattern.contains(item))
         };
         one == other || !items.is_empty() && items.iter().all(has)
     };
@@ -161,7 +163,7 @@ fn includes(name: &str, is_of_auth: bool, one: &Value, other: &Value) -> bool {
     }
 }
 
-impl Setting {
+impl ChangedSetting {
     /// Whether it says who may log in with a role.
     pub fn is_binding(&self) -> bool {
         let others = ["bound_claims_type", "allowed_redirect_uris", "allowed_metadata_extensions"];
@@ -199,7 +201,7 @@ impl Setting {
             }
             _ if is_secret => SettingValue::Withheld,
             Value::Number(number) => match number.as_u64() {
-                Some(seconds) if is_duration(&self.name) => SettingValue::Plain(lifetime_words(seconds)),
+                Some(seconds) if is_duration(&self.name) => SettingValue::Plain(describe_lifetime(seconds)),
                 _ if number.to_string().len() > 12 => SettingValue::Withheld,
                 _ => SettingValue::Plain(number.to_string()),
             },

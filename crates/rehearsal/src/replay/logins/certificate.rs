@@ -70,9 +70,9 @@ impl Authority {
         let other_key = KeyPair::generate().ok()?;
         let allowed = params(&role.name, &role.settings);
         let ours = self.stand_in(role)?;
-        let own = allowed.signed_by(&key, ours).ok()?.pem();
-        let trusted = if is_authority(&role.settings["certificate"]) { ours.pem() } else { own.clone() };
-        let right = Request { certificate: shown(own, &key), ..login(role, json!({ "name": role.name })) };
+        let issued = allowed.signed_by(&key, ours).ok()?.pem();
+        let trusted = if is_authority(&role.settings["certificate"]) { ours.pem() } else { issued.clone() };
+        let right = Request { certificate: shown(issued, &key), ..login(role, json!({ "name": role.name })) };
         let showing = |request: Request, params: &CertificateParams, key: &KeyPair, issuer| {
             Some(Request { certificate: shown(params.signed_by(key, issuer).ok()?.pem(), key), ..request })
         };

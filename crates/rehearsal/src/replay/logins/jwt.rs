@@ -68,9 +68,9 @@ fn claims(role: &Role, config: &Value) -> Value {
     let mapped =
         settings["claim_mappings"].as_object().into_iter().flat_map(|mappings| mappings.keys().cloned());
     for name in mapped.chain(named(&settings["user_claim"])) {
-        let place = claim(&mut claims, &name);
-        if place.is_null() {
-            *place = user.clone();
+        let slot = claim(&mut claims, &name);
+        if slot.is_null() {
+            *slot = user.clone();
         }
     }
     if let Some(name) = named(&settings["groups_claim"]) {
@@ -91,8 +91,8 @@ fn claims(role: &Role, config: &Value) -> Value {
             Value::String(glob) if settings["bound_claims_type"] == "glob" => filled(glob).into(),
             value => value.clone(),
         };
-        let place = claim(&mut claims, name);
-        *place = if place.is_array() { json!([value]) } else { value };
+        let slot = claim(&mut claims, name);
+        *slot = if slot.is_array() { json!([value]) } else { value };
     }
     claims
 }

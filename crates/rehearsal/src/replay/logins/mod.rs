@@ -83,8 +83,9 @@ impl Logins {
     }
 
     pub fn add_logged(&mut self, log: &[Logged], survey: &Survey) {
-        let succeeded =
-            log.iter().filter(|logged| logged.request.outcome == vaultquake_auditlog::Outcome::Succeeded);
+        let succeeded = log
+            .iter()
+            .filter(|logged| logged.request.outcome == vaultquake_auditlog::LoggedOutcome::Succeeded);
         self.as_logged =
             succeeded.filter_map(|logged| Some((logged.number, self.like(logged, survey)?))).collect();
     }
@@ -97,8 +98,8 @@ impl Logins {
         let mut login = self.of_role.get(path)?.first()?.clone();
         match role.mount.plugin.as_str() {
             "cert" => {
-                let own = alias.and_then(|alias| self.authority.issue(role, &alias.name));
-                login.certificate = own.or(login.certificate);
+                let issued = alias.and_then(|alias| self.authority.issue(role, &alias.name));
+                login.certificate = issued.or(login.certificate);
                 if logged.names_no_role() {
                     login = login.varied("without `name`", json!({ "name": null }));
                 }

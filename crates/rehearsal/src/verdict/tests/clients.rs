@@ -43,7 +43,7 @@ fn lost_and_gained_access_are_no_go_and_another_response_is_undecided() {
 fn only_what_was_used_works() {
     let report = of_clients(&client_facts(Vec::new()), &[]);
     let used =
-        report.clients.unwrap().things_used.into_iter().map(|place| report.copy.things[place].path.as_str());
+        report.clients.unwrap().things_used.into_iter().map(|index| report.copy.things[index].path.as_str());
     assert_eq!(used.collect::<Vec<_>>(), ["secret", "transit", "approle"]);
     assert_eq!(report.copy.not_tested[0].used_by, ["database", "pki", "auth/corp"]);
 }

@@ -220,8 +220,8 @@ fn what_is_counted_decides_whether_it_may_fall_and_not_the_words_of_its_row() {
         let counts = &mut facts.after.as_mut().unwrap().counts;
         counts.iter_mut().find(|count| count.what == falling).unwrap().number = Some(1);
         let mut report = judge(&facts, false);
-        for words in ["leases", "things"] {
-            report.counts.iter_mut().for_each(|row| row.what = words.into());
+        for what in ["leases", "things"] {
+            report.counts.iter_mut().for_each(|row| row.what = what.into());
             let names = Names::new(&facts, false);
             let found = findings::findings(
                 &facts,

@@ -6,7 +6,7 @@ use vaultquake_client::Client;
 
 /// Where settings are. Other mounts belong to the load. The catalogue has mounts of its own for their
 /// engines.
-const PLACES: [&str; 5] = ["sys/", "identity/", "auth/token/", "auth/settings-", "settings-"];
+const PREFIXES: [&str; 5] = ["sys/", "identity/", "auth/token/", "auth/settings-", "settings-"];
 
 pub async fn left_out(client: &Client, catalogue: &Catalogue) -> Vec<String> {
     match writable(client).await {
@@ -16,7 +16,7 @@ pub async fn left_out(client: &Client, catalogue: &Catalogue) -> Vec<String> {
 }
 
 fn is_left_out(template: &str, catalogue: &Catalogue) -> bool {
-    PLACES.iter().any(|place| template.starts_with(place))
+    PREFIXES.iter().any(|prefix| template.starts_with(prefix))
         && !catalogue.not_changed.values().flatten().any(|path| path == template)
         && !catalogue.settings.iter().any(|setting| fits(template, &setting.path))
 }

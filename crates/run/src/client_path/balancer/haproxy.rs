@@ -4,7 +4,7 @@ use super::needs::{Backend, Bind, DH_PARAMETERS, Needs, Server, matching_name};
 use crate::site::Pem;
 use std::net::{Ipv4Addr, SocketAddrV4};
 use std::path::Path;
-use vaultquake_input::client_path::{Line, Section, Sections, is_in};
+use vaultquake_input::client_path::{HaproxyLine, Section, Sections, is_in};
 use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, bail};
 
@@ -22,7 +22,7 @@ const OF_OTHER_VERSIONS: &str = "debug nbproc bind-process grace contimeout clit
 
 pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
     let text = with_variables(text)?;
-    let sections = Sections::parse(&text).map_err(|error| error.why)?;
+    let sections = Sections::parse(&text).map_err(|error| error.reason)?;
     let lines = || sections.0.iter().flat_map(|section| [&section.head].into_iter().chain(&section.lines));
     let base = |keyword| lines().find_map(|line| line.values(keyword).next()).unwrap_or_default();
     let arguments = ["-db", "-f", PATH, "-f", ADDED].map(String::from).into();
@@ -38,7 +38,9 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
     needs.excuses.extend(
         ["anymore", "no longer", "any more", "unsupported", "keyword 'tune.", "quic"].map(String::from),
     );
-    for (index, own) in sections.0.iter().enumerate().filter(|(_, own)| is_in("backend listen", own.kind())) {
+    for (index, own) in
+        sections.0.iter().enumerate().filter(|(_, section)| is_in("backend listen", section.kind()))
+    {
         let leads_here = |front: &&Section| {
             std::ptr::eq(*front, own) || front.backends().any(|line| line.word(1) == own.name())
         };
@@ -50,7 +52,7 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
         }
     }
     let mut added = format!("global\n  no strict-limits\n  stats socket ipv4@{STATS} level admin\n");
-    let is_fragment = sections.0.iter().all(|own| !is_in("frontend listen", own.kind()));
+    let is_fragment = sections.0.iter().all(|section| !is_in("frontend listen", section.kind()));
     if is_fragment && let Some(backend) = needs.backends.first() {
         added += &format!("frontend added\n  bind :8200\n  default_backend {}\n", backend.name);
         needs.binds.extend(Bind::at(":8200"));
@@ -69,7 +71,7 @@ pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
 
 /// With the values that the file itself gives to its variables.
 fn with_variables(text: &str) -> Result<String> {
-    let sections = Sections::parse(text).map_err(|error| error.why)?;
+    let sections = Sections::parse(text).map_err(|error| error.reason)?;
     let set: Vec<_> = sections.0.iter().flat_map(|section| section.with("setenv presetenv")).collect();
     let mut parts = text.split('$');
     let mut expanded = parts.next().unwrap_or_default().to_owned();
@@ -90,11 +92,11 @@ fn with_variables(text: &str) -> Result<String> {
     Ok(expanded)
 }
 
-fn word(line: &Line, index: usize) -> String {
+fn word(line: &HaproxyLine, index: usize) -> String {
     line.word(index).replace(['"', '\''], "")
 }
 
-fn add_line(needs: &mut Needs, line: &Line, [crt_base, ca_base]: [&str; 2]) {
+fn add_line(needs: &mut Needs, line: &HaproxyLine, [crt_base, ca_base]: [&str; 2]) {
     let second = word(line, 1);
     let third = word(line, 2);
     let socket = |text: &str| text.contains('/').then(|| text.trim_start_matches("unix@").to_owned());
@@ -144,7 +146,7 @@ fn add_line(needs: &mut Needs, line: &Line, [crt_base, ca_base]: [&str; 2]) {
     line.values("-f").chain(maps).for_each(|path| needs.leave_empty(path.to_owned()));
 }
 
-fn binds(line: &Line) -> Vec<Bind> {
+fn binds(line: &HaproxyLine) -> Vec<Bind> {
     let ends_tls = line.has("ssl");
     let expects_proxy = line.has("accept-proxy");
     let verifies_clients = line.has("required");
@@ -153,12 +155,12 @@ fn binds(line: &Line) -> Vec<Bind> {
 }
 
 fn backend(sections: &Sections, index: usize, fronts: &[&Section]) -> Backend {
-    let own = &sections.0[index];
-    let server = |line: &Line| {
+    let section = &sections.0[index];
+    let server = |line: &HaproxyLine| {
         let is_pool = line.word(0) == "server-template";
         Server::new(line.word(1), &word(line, 2 + usize::from(is_pool)), is_pool)
     };
-    let options = || own.servers().chain(sections.applying(index, "default-server http-check"));
+    let options = || section.servers().chain(sections.applying(index, "default-server http-check"));
     let verifies = options().flat_map(|line| line.values("verify")).next() != Some("none");
     let names = options().flat_map(|line| line.values("verifyhost check-sni sni")).filter(|_| verifies);
     let names = names
@@ -166,24 +168,24 @@ fn backend(sections: &Sections, index: usize, fronts: &[&Section]) -> Backend {
         .map(|name| name.trim_start_matches("str(").trim_end_matches(')'));
     let mut defaults = fronts.iter().flat_map(|front| front.with("default_backend"));
     Backend {
-        name: own.name().to_owned(),
-        servers: own.servers().filter_map(server).collect(),
+        name: section.name().to_owned(),
+        servers: section.servers().filter_map(server).collect(),
         binds: fronts.iter().flat_map(|front| front.with("bind")).flat_map(binds).collect(),
-        public_name: fronts.iter().find_map(|front| public_name(front, own.name())),
+        public_name: fronts.iter().find_map(|front| public_name(front, section.name())),
         verified_names: names.filter_map(matching_name).collect(),
-        rank: defaults.any(|line| line.word(1) == own.name()).into(),
+        rank: defaults.any(|line| line.word(1) == section.name()).into(),
     }
 }
 
 /// The first host name in the conditions that lead to a backend, or without which a request is refused.
 fn public_name(front: &Section, backend: &str) -> Option<String> {
-    let admits = |line: &&Line| {
+    let admits = |line: &&HaproxyLine| {
         line.has("unless") || line.has("accept") || line.words.iter().any(|word| word.starts_with('!'))
     };
     let uses = front.with("use_backend").filter(|line| line.word(1) == backend);
     let mut conditions = uses.chain(front.with("http-request tcp-request").filter(admits)).flat_map(|rule| {
         let is_named =
-            |acl: &&Line| rule.words.iter().any(|word| word.trim_start_matches('!') == acl.word(1));
+            |acl: &&HaproxyLine| rule.words.iter().any(|word| word.trim_start_matches('!') == acl.word(1));
         [rule].into_iter().chain(front.with("acl").filter(is_named))
     });
     conditions.find_map(|line| {

@@ -1,14 +1,14 @@
 //! Runs a user's haproxy.cfg or nginx.conf as it is, on the host in front of the nodes.
 
 use super::dns::{self, Record};
-use super::entrance::{Entrance, entrances};
+use super::ingress::{Entrance, ingresses};
 use super::needs::{Backend, Needs, address, is_host_name, is_local};
 use super::running::Running;
 use super::servers::{NodeNames, match_servers};
 use super::{haproxy, nginx};
 use crate::action::Redactor;
 use crate::client_path::process::Process;
-use crate::client_path::setting::Setting;
+use crate::client_path::setting::ClientEnvironment;
 use crate::haproxy::{Checks, RuntimeApi};
 use crate::site::{HostedNodes, first_label, is_address, provide};
 use futures_util::future::join_all;
@@ -62,7 +62,7 @@ pub(crate) fn name_balanced_hosts(nodes: &HostedNodes, scenario: &Scenario) -> R
 pub(super) async fn start(
     balancer: &Balancer,
     nodes: &HostedNodes,
-    setting: &Setting<'_>,
+    setting: &ClientEnvironment<'_>,
 ) -> Result<(Running, Node)> {
     let mut hosting = Hosting::read(balancer, nodes)?;
     let front = &nodes.front;
@@ -71,7 +71,7 @@ pub(super) async fn start(
     }
     hosting.install()?;
     let name_servers = hosting.start_dns()?;
-    let mut ways = entrances(&balancer.id, &hosting.needs, &hosting.backend, nodes, setting)?;
+    let mut ways = ingresses(&balancer.id, &hosting.needs, &hosting.backend, nodes, setting)?;
     if ways.is_empty() {
         bail!("the balancer's file names no port on which it listens");
     }
@@ -139,7 +139,10 @@ impl<'h> Hosting<'h> {
     }
 
     fn note(&self, differences: impl IntoIterator<Item = FileDifference>) {
-        self.nodes.site.account.note(differences.into_iter().map(|own| own.in_file(&self.file.given.path)));
+        self.nodes
+            .site
+            .account
+            .note(differences.into_iter().map(|difference| difference.in_file(&self.file.given.path)));
     }
 
     fn name_servers(&self, scenario: &Scenario) -> Result<()> {
@@ -208,8 +211,9 @@ impl<'h> Hosting<'h> {
             .filter_map(|text| Some(address(text)?.host))
             .filter(|host| is_address(host));
         let has_ipv6 = self.backend.servers.iter().any(|server| server.host.contains(':'));
-        let own = self.needs.binds.iter().filter_map(|bind| bind.host.clone()).chain(sources);
-        for name in own.chain(has_ipv6.then(|| "fd00:231:87::1".to_owned())).filter(|name| !is_local(name)) {
+        let hosts = self.needs.binds.iter().filter_map(|bind| bind.host.clone()).chain(sources);
+        for name in hosts.chain(has_ipv6.then(|| "fd00:231:87::1".to_owned())).filter(|name| !is_local(name))
+        {
             network.add_name(front, &name)?;
         }
         let first = &self.nodes.nodes[0];
@@ -217,8 +221,9 @@ impl<'h> Hosting<'h> {
         for name in names.filter(|name| network.find(name).is_none()) {
             // Such as vault.example.com beside vault-1.example.com.
             let (label, domain) = name.split_at(first_label(name).len());
-            let is_like = |own: &String| {
-                own.strip_prefix(label)
+            let is_like = |known_name: &String| {
+                known_name
+                    .strip_prefix(label)
                     .and_then(|rest| rest.strip_suffix(domain))
                     .is_some_and(|rest| !rest.contains(char::is_alphabetic))
             };
@@ -281,7 +286,7 @@ impl<'h> Hosting<'h> {
 /// Finds out whether a balancer that has been started does its job.
 struct Trial<'t> {
     hosting: &'t Hosting<'t>,
-    setting: &'t Setting<'t>,
+    setting: &'t ClientEnvironment<'t>,
     is_nginx: bool,
     logs: Vec<PathBuf>,
 }
@@ -360,7 +365,7 @@ impl Trial<'_> {
         let what = format!("{} {what}", if self.is_nginx { "nginx" } else { "HAProxy" });
         let cause = Redactor::new(self.setting.access).clean(&causes.join("; "));
         if needs.is_incomplete
-            || needs.excuses.iter().any(|words| cause.contains(words))
+            || needs.excuses.iter().any(|phrase| cause.contains(phrase))
             || may_be_ours(&cause, &file.text)
         {
             return format!("{what}: {cause}").into();
@@ -381,11 +386,11 @@ fn may_be_ours(cause: &str, text: &str) -> bool {
     });
     is_check_changed
         || is_guarded
-            && ["status 401", "status 403", STAND_IN_SECRET].iter().any(|words| cause.contains(words))
+            && ["status 401", "status 403", STAND_IN_SECRET].iter().any(|phrase| cause.contains(phrase))
         || text.contains("-RSA-") && !text.contains("ECDSA") && cause.to_lowercase().contains("handshake")
         || ["No such device", "Cannot allocate", "Not enough memory", "family not supported"]
             .iter()
-            .any(|words| cause.contains(words))
+            .any(|phrase| cause.contains(phrase))
 }
 
 /// Without its time, its process and its request. `path` is that of the user's file on the host.

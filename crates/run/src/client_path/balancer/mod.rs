@@ -4,9 +4,9 @@
 //! rewritten, and runs on this machine.
 
 mod dns;
-mod entrance;
 mod haproxy;
 mod hosted;
+mod ingress;
 mod needs;
 mod nginx;
 mod rewritten;
@@ -17,7 +17,7 @@ pub(crate) use hosted::name_balanced_hosts;
 pub(crate) use nginx::Build as NginxBuild;
 pub(super) use running::Running;
 
-use super::setting::{Setting, Trust};
+use super::setting::{ClientEnvironment, Trust};
 use vaultquake_cluster::backend::Node;
 use vaultquake_input::client_path::users_file;
 use vaultquake_model::Balancer;
@@ -25,7 +25,7 @@ use vaultquake_model::error::Result;
 
 pub(super) async fn start(
     balancer: &Balancer,
-    setting: &Setting<'_>,
+    setting: &ClientEnvironment<'_>,
     trust: &Trust,
 ) -> Result<(Running, Node)> {
     tracing::info!("starting the balancer {}", balancer.id);
@@ -33,7 +33,7 @@ pub(super) async fn start(
         Some((nodes, file)) => {
             let started = hosted::start(balancer, nodes, setting).await;
             // The account keeps its first failure, so one of the file itself stays.
-            started.inspect_err(|why| drop(setting.account.cannot_host(&file.path, why)))
+            started.inspect_err(|reason| drop(setting.account.cannot_host(&file.path, reason)))
         }
         None => rewritten::start(balancer, setting, trust).await,
     }

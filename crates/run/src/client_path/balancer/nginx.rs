@@ -29,8 +29,8 @@ const OF_MAIN_FILE: [&str; 4] =
     ["unknown log format", "\" variable", "zero size shared", "no \"ssl_certificate\""];
 
 pub fn needs(text: &str, section: Option<&str>) -> Result<Needs> {
-    let file = Directive::parse(text).map_err(|error| error.why)?;
-    let routes = NginxRoute::all(&file).map_err(|error| error.why)?;
+    let file = Directive::parse(text).map_err(|error| error.reason)?;
+    let routes = NginxRoute::all(&file).map_err(|error| error.reason)?;
     let all = file.descendants();
     let arguments = ["-p", FOLDER, "-c", MAIN].map(String::from).into();
     let mut needs = Needs { path: MAIN, arguments, ..Needs::default() };
@@ -136,14 +136,14 @@ fn backend(route: &NginxRoute, is_bare: bool) -> Backend {
     let servers = match route.upstream() {
         Some(upstream) => upstream
             .all("server")
-            .filter_map(|own| Server::new("", own.word(1), own.has("resolve")))
+            .filter_map(|directive| Server::new("", directive.word(1), directive.has("resolve")))
             .collect(),
         None if is_bare => Vec::new(),
         None => Server::new("", route.target(), false).into_iter().collect(),
     };
     let verifies_clients = is_on("ssl_verify_client");
     let mut binds: Vec<_> =
-        of_server("listen").filter_map(bind).map(|own| Bind { verifies_clients, ..own }).collect();
+        of_server("listen").filter_map(bind).map(|parsed| Bind { verifies_clients, ..parsed }).collect();
     if binds.is_empty() {
         binds.extend(Bind::at(":80"));
     }
@@ -197,7 +197,7 @@ impl Build {
         needs
             .users
             .extend(["--user=", "--group="].iter().filter_map(|start| self.value(start)).map(String::from));
-        let parsed = Directive::parse(&file.text).map_err(|error| error.why)?;
+        let parsed = Directive::parse(&file.text).map_err(|error| error.reason)?;
         let mut globals = "daemon off; master_process off;".to_owned();
         let has_stream =
             NginxRoute::all(&parsed).is_ok_and(|routes| routes.iter().any(NginxRoute::is_stream));

@@ -4,7 +4,7 @@ use super::nginx::Build;
 use super::running::Running;
 use crate::action::Redactor;
 use crate::client_path::process::{Process, command_of};
-use crate::client_path::setting::{Setting, Trust};
+use crate::client_path::setting::{ClientEnvironment, Trust};
 use crate::haproxy::{Checks, RuntimeApi};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, DefaultHeaders, Endpoint};
@@ -22,7 +22,7 @@ const ASK_EVERY: Duration = Duration::from_millis(100);
 
 pub(super) async fn start(
     balancer: &Balancer,
-    setting: &Setting<'_>,
+    setting: &ClientEnvironment<'_>,
     trust: &Trust,
 ) -> Result<(Running, Node)> {
     let ports = ports::reserve(2)?;
@@ -44,11 +44,11 @@ pub(super) async fn start(
         nodes_have_tls: tls.is_some(),
         nodes_need_certificate: setting.hosted.is_some_and(|hosted| hosted.client_certificate.is_some()),
         nodes_need_forwarded_for: listener
-            .is_some_and(|own| own.body.get("x_forwarded_for_authorized_addrs").is_some()),
+            .is_some_and(|stanza| stanza.body.get("x_forwarded_for_authorized_addrs").is_some()),
         is_lenient: setting.scenario.deployment.config.is_some(),
     };
     let mut config =
-        balancer_config(&balancer.kind, &at).map_err(|error| format!("{}; {}", error.why, error.help))?;
+        balancer_config(&balancer.kind, &at).map_err(|error| format!("{}; {}", error.reason, error.help))?;
     if setting.scenario.timeline.iter().any(|step| step.controls_balancer()) {
         config.text = config.text.replacen(" level user", " level admin", 1);
     }

@@ -39,8 +39,9 @@ pub fn match_servers(servers: &[Server], nodes: &[NodeNames]) -> Matching {
     let mut free: Vec<_> = (0..nodes.len()).collect();
     for server in &distinct {
         let host = &server.host;
-        let is_form_of =
-            |own: &String| own.starts_with(&format!("{host}.")) || host.starts_with(&format!("{own}."));
+        let is_form_of = |known_name: &String| {
+            known_name.starts_with(&format!("{host}.")) || host.starts_with(&format!("{known_name}."))
+        };
         let exact = nodes.iter().position(|node| node.all.contains(host));
         match exact.or_else(|| nodes.iter().position(|node| node.all.iter().any(is_form_of))) {
             Some(index) => {
@@ -61,16 +62,19 @@ pub fn match_servers(servers: &[Server], nodes: &[NodeNames]) -> Matching {
     let is_wholly_unknown = open.len() == distinct.len();
     for is_by_label in [true, false] {
         open.retain(|Server { host, label, .. }| {
-            let has_rival =
-                |index: usize| nodes[index].stated.iter().any(|own| is_address(own) == is_address(host));
+            let has_rival = |index: usize| {
+                nodes[index].stated.iter().any(|candidate| is_address(candidate) == is_address(host))
+            };
             let is_called = |node: &NodeNames| {
-                let mut own = node.all.iter().chain(&node.id);
-                own.any(|own| [label, host].iter().any(|name| first_label(name) == first_label(own)))
+                let mut names = node.all.iter().chain(&node.id);
+                names.any(|known_name| {
+                    [label, host].iter().any(|name| first_label(name) == first_label(known_name))
+                })
             };
             let fits = |index: &usize| {
                 (is_wholly_unknown || !has_rival(*index)) && (!is_by_label || is_called(&nodes[*index]))
             };
-            let Some(index) = free.iter().position(fits).map(|place| free.remove(place)) else { return true };
+            let Some(index) = free.iter().position(fits).map(|index| free.remove(index)) else { return true };
             found.give(host, index, nodes, has_rival(index) || breaks_pattern(host, &distinct));
             false
         });

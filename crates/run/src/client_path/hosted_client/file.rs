@@ -141,7 +141,7 @@ impl ClientFile {
             format!("`{INTERVAL}` was {interval}, so that a read falls into each fault."),
             "how old secrets get with your interval, and how often a short outage meets a read",
         );
-        match self.named(INTERVAL).first().map(|own| own.value.seconds()) {
+        match self.named(INTERVAL).first().map(|attribute| attribute.value.seconds()) {
             Some(Some(own_s)) => {
                 reason.can_change_result = own_s > USUAL_INTERVAL_MAX_S;
                 self.set(INTERVAL, &value, reason)?;

@@ -1,7 +1,7 @@
 //! Lets a client's `vault.address` lead to the cluster, and Vaultquake's requests to its listener.
 
 use super::file::{ClientFile, text};
-use crate::client_path::setting::Setting;
+use crate::client_path::setting::ClientEnvironment;
 use crate::site::{HostedNodes, Site};
 use rustls::pki_types::ServerName;
 use std::fs::File;
@@ -34,7 +34,7 @@ impl Links<'_> {
         &mut self,
         route: &Endpoint,
         file: &mut ClientFile,
-        setting: &Setting,
+        setting: &ClientEnvironment,
         has_balancer: bool,
     ) -> Result<bool> {
         if setting.hosted.is_none() {
@@ -60,11 +60,11 @@ impl Links<'_> {
                 owner = self.site.network.find(&at.host).ok_or("no host has the name of `vault.address`")?;
                 let is_front = Arc::ptr_eq(&owner, &hosted.front);
                 if is_front {
-                    file.differences.extend(doubt_about_name(&at.host, &known_names(hosted)));
+                    file.differences.extend(uncertainty_about_name(&at.host, &known_names(hosted)));
                 }
                 let known = [known_names(hosted), vec![at.host.clone()]].concat();
                 for name in file.texts("tls_server_name") {
-                    file.differences.extend(doubt_about_name(&name.to_lowercase(), &known));
+                    file.differences.extend(uncertainty_about_name(&name.to_lowercase(), &known));
                 }
                 if !is_front || has_balancer {
                     return Ok(true);
@@ -73,8 +73,8 @@ impl Links<'_> {
         }
         let port = at.port_or_default();
         let is_unlike_nodes = setting.hosted.is_some_and(|hosted| {
-            let own = hosted.nodes[0].process.launch.lock().unwrap().api.port();
-            let is_like = port == own && has_tls == setting.nodes[0].endpoint.url.starts_with("https");
+            let api_port = hosted.nodes[0].process.launch.lock().unwrap().api.port();
+            let is_like = port == api_port && has_tls == setting.nodes[0].endpoint.url.starts_with("https");
             !is_like && (is_local || port != if has_tls { 443 } else { 80 })
         });
         let done = format!("Port {port} of {} was made to lead to the cluster.", at.host);
@@ -120,8 +120,8 @@ impl Links<'_> {
         let address = text(listener, &["address"]).unwrap_or_else(|| DEFAULT_LISTENER.to_owned());
         let mut tls = None;
         if !listener.is_on("tls_disable") {
-            let own = self.site.ca.issue(&self.host.name, LOOPBACK)?;
-            let identity = Some((&*own.cert_file, &*own.key_file));
+            let certificate = self.site.ca.issue(&self.host.name, LOOPBACK)?;
+            let identity = Some((&*certificate.cert_file, &*certificate.key_file));
             tls = Some(connector(&TlsMaterial::from_files(&self.site.ca.ca_file(), identity)?)?);
         }
         let host = self.host.clone();
@@ -195,11 +195,11 @@ fn known_names(hosted: &HostedNodes) -> Vec<String> {
 
 /// `vault` beside `vault1` is the name of a cluster, but `vault4` or another spelling of the domain may be a
 /// mistake.
-fn doubt_about_name(name: &str, known: &[String]) -> Option<FileDifference> {
-    let is_new = name.parse::<IpAddr>().is_err() && !known.iter().any(|own| own == name);
+fn uncertainty_about_name(name: &str, known: &[String]) -> Option<FileDifference> {
+    let is_new = name.parse::<IpAddr>().is_err() && !known.iter().any(|candidate| candidate == name);
     let (label, domain) = name.split_once('.').unwrap_or((name, ""));
-    let similar = known.iter().filter(|_| is_new).find(|own| {
-        let (own_label, own_domain) = own.split_once('.').unwrap_or((own, ""));
+    let similar = known.iter().filter(|_| is_new).find(|known_name| {
+        let (own_label, own_domain) = known_name.split_once('.').unwrap_or((known_name, ""));
         let stem = own_label.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '-');
         is_near_miss(domain, own_domain)
             || label != stem && (is_near_miss(label, own_label) || is_near_miss(label, stem))
@@ -212,7 +212,8 @@ fn doubt_about_name(name: &str, known: &[String]) -> Option<FileDifference> {
 mod tests {
     #[test]
     fn a_name_that_is_nearly_one_of_the_servers_is_doubted() {
-        let is_doubted = |name| super::doubt_about_name(name, &["vault1.example.test".into()]).is_some();
+        let is_doubted =
+            |name| super::uncertainty_about_name(name, &["vault1.example.test".into()]).is_some();
         assert!(["vault4.example.test", "valut.example.test", "lb.exmaple.test"].into_iter().all(is_doubted));
         assert!(!["vault.example.test", "secrets.example.com", "10.0.0.1"].into_iter().any(is_doubted));
     }

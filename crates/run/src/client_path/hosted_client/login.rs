@@ -35,7 +35,7 @@ pub fn adapt(file: &mut ClientFile, shown: &BTreeMap<String, String>, passes_tls
     }
     let mount = mount(&kind, method);
     let is_elsewhere = !shown.contains_key(&mount)
-        && shown.iter().any(|(path, own)| path.starts_with("auth/") && *own == kind);
+        && shown.iter().any(|(path, candidate)| path.starts_with("auth/") && *candidate == kind);
     if REPLACED.contains(&&*kind) || kind == "cert" && !passes_tls {
         let scalars = method
             .entries()

@@ -18,7 +18,7 @@ pub(super) use secrets::{limit_leases, provide_secrets};
 use super::process::{Process, Starter};
 use super::recorder::Recorder;
 use super::role::{create_login, nodes_with_token, role_options, secret_name};
-use super::setting::{Setting, Trust};
+use super::setting::{ClientEnvironment, Trust};
 use super::watch::{DELIVERS_WITHIN, Delivery, LOOK_EVERY, Subject, Watch};
 use crate::action::Redactor;
 use crate::site::Site;
@@ -79,14 +79,14 @@ pub(super) struct HostedClient {
 #[derive(Clone, Copy)]
 pub(super) struct Start<'s> {
     pub client: &'s RunningClient,
-    pub setting: &'s Setting<'s>,
+    pub setting: &'s ClientEnvironment<'s>,
     pub trust: &'s Trust,
     pub route: &'s Node,
     /// Whether the user's balancer has the names of the cluster.
     pub has_balancer: bool,
 }
 
-pub(super) fn is_hosted(client: &RunningClient, setting: &Setting) -> bool {
+pub(super) fn is_hosted(client: &RunningClient, setting: &ClientEnvironment) -> bool {
     let has_own_site = client.config.is_some() && setting.scenario.deployment.client_path.has_hosts;
     client.kind != ClientKind::Command && (setting.hosted.is_some() || has_own_site)
 }
@@ -359,7 +359,7 @@ impl Start<'_> {
         let what = format!("the {kind} `{}` {what}{}", self.client.id, repeats.unwrap_or_default());
         // The sandbox has other variables and addresses, from which a template may compute a request.
         let computes = file.requests().any(|request| request.arguments.contains(&None));
-        if OF_STAND_INS.iter().any(|words| cause.contains(words))
+        if OF_STAND_INS.iter().any(|phrase| cause.contains(phrase))
             || computes && watch.has_token() && !cause.contains("denied")
         {
             bail!("{what}: {cause}");

@@ -37,7 +37,7 @@ pub fn unrendered(file: &ClientFile, host: &Host) -> Option<(String, Option<Stri
 pub fn secret_to_refuse<'t>(file: &ClientFile, targets: &'t [Target]) -> Option<&'t Target> {
     let requests = file.templates.iter().map(|template| &template.uses.requests);
     let issuing: Vec<_> =
-        requests.filter(|own| own.iter().any(|request| request.pki_role().is_some())).flatten().collect();
+        requests.filter(|group| group.iter().any(|request| request.pki_role().is_some())).flatten().collect();
     let is_apart = |target: &&Target| issuing.iter().all(|request| request.path != target.request.path);
     if issuing.is_empty() { None } else { targets.iter().rfind(is_apart) }
 }

@@ -1,7 +1,7 @@
 //! Creates the mounts, secrets and roles that a client's templates or an application use.
 
 use super::file::ClientFile;
-use crate::client_path::Setting;
+use crate::client_path::ClientEnvironment;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -98,7 +98,7 @@ impl Target {
 
     /// Returns whether the path gives real credentials now. PostgreSQL stands in for whatever the engine
     /// manages.
-    async fn create_role(&self, operator: &Client, setting: &Setting<'_>) -> Result<bool> {
+    async fn create_role(&self, operator: &Client, setting: &ClientEnvironment<'_>) -> Result<bool> {
         let role = if matches!(&*self.engine, "dynamic" | "database") {
             self.path[self.mount.len()..].strip_prefix("/creds/")
         } else {
@@ -138,7 +138,7 @@ pub fn allow(path: &str) -> String {
 }
 
 /// Applies `lease_max_ttl` to the roles of the blueprint.
-pub async fn limit_leases(setting: &Setting<'_>) -> Result<()> {
+pub async fn limit_leases(setting: &ClientEnvironment<'_>) -> Result<()> {
     let scenario = setting.scenario;
     let Some((max_ttl, (mount, engine))) =
         scenario.deployment.client_path.lease_max_ttl.zip(scenario.blueprint.database())
@@ -155,7 +155,7 @@ pub async fn limit_leases(setting: &Setting<'_>) -> Result<()> {
 /// Creates what an application's file lists, and returns the rules of its policy.
 pub async fn provide_secrets(
     file: Option<&ConfigFile>,
-    setting: &Setting<'_>,
+    setting: &ClientEnvironment<'_>,
     operator: &Client,
 ) -> Result<String> {
     let mut rules: String = ["sys/leases/renew*", "sys/leases/revoke", "sys/leases/revoke/*", "sys/renew/*"]
@@ -164,8 +164,11 @@ pub async fn provide_secrets(
         .collect();
     let engine = if setting.keys.keeps_versions() { "kv-v2" } else { "kv-v1" };
     let mounts = BTreeMap::from([(setting.keys.mount().to_owned(), engine.to_owned())]);
-    for (path, fields) in
-        file.map(|file| parse_secrets(&file.text)).transpose().map_err(|error| error.why)?.unwrap_or_default()
+    for (path, fields) in file
+        .map(|file| parse_secrets(&file.text))
+        .transpose()
+        .map_err(|error| error.reason)?
+        .unwrap_or_default()
     {
         rules += &allow(&path);
         let request =
@@ -189,7 +192,7 @@ pub async fn provide_secrets(
 pub async fn create(
     file: &mut ClientFile,
     client: &RunningClient,
-    setting: &Setting<'_>,
+    setting: &ClientEnvironment<'_>,
     operator: &Client,
 ) -> Result<Vec<Target>> {
     let setup = &client.setup;

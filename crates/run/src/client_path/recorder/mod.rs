@@ -11,7 +11,7 @@ mod relay;
 #[cfg(test)]
 mod tests;
 
-use super::setting::{Setting, Trust};
+use super::setting::{ClientEnvironment, Trust};
 use crate::ledger::{self, Ledger};
 use relay::{Port, Upstream};
 use serde_json::json;
@@ -41,12 +41,12 @@ impl Recorder {
     pub async fn start(
         id: &str,
         route: &Node,
-        setting: &Setting<'_>,
+        setting: &ClientEnvironment<'_>,
         trust: &Trust,
         host: Option<&Arc<Host>>,
     ) -> Result<Self> {
-        let own = setting.nodes.iter().position(|node| node.endpoint.url == route.endpoint.url);
-        let targets: Vec<_> = setting.nodes.iter().chain(own.is_none().then_some(route)).collect();
+        let node_index = setting.nodes.iter().position(|node| node.endpoint.url == route.endpoint.url);
+        let targets: Vec<_> = setting.nodes.iter().chain(node_index.is_none().then_some(route)).collect();
         let ports = ports::reserve(targets.len())?;
         let url_of = |index: usize| {
             format!(
@@ -55,7 +55,7 @@ impl Recorder {
                 ports[index].addr()
             )
         };
-        let url = url_of(own.unwrap_or(setting.nodes.len()));
+        let url = url_of(node_index.unwrap_or(setting.nodes.len()));
         let mut redirects: Vec<_> =
             (0..).zip(&targets).map(|(index, node)| (node.endpoint.url.clone(), url_of(index))).collect();
         let advertised: Vec<_> = setting

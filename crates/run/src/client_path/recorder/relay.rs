@@ -190,9 +190,9 @@ impl Upstream {
         else {
             return;
         };
-        let rewritten = self.redirects.iter().find_map(|(server, own)| {
+        let rewritten = self.redirects.iter().find_map(|(server, relay)| {
             let path = location.strip_prefix(server.trim_end_matches('/'))?.strip_prefix('/')?;
-            format!("{own}/{path}").parse().ok()
+            format!("{relay}/{path}").parse().ok()
         });
         match rewritten {
             Some(location) => drop(headers.insert(LOCATION, location)),

@@ -26,12 +26,14 @@ pub(super) async fn stop_and_damage(context: &FaultContext, injection: &Injectio
             store::find_in_data(&folder, &secret.storage_key, 0)
         }
     };
-    let place = path.display().to_string();
-    let intact =
-        find().context(&place)?.ok_or("the test secret is no longer in the log; raise `trailing_logs`")?;
-    let file = File::options().read(true).write(true).open(&path).context(&place)?;
-    let (offset, evidence) =
-        injection.damage(&file, intact.offset..intact.offset + intact.value.len() as u64).context(&place)?;
+    let shown_path = path.display().to_string();
+    let intact = find()
+        .context(&shown_path)?
+        .ok_or("the test secret is no longer in the log; raise `trailing_logs`")?;
+    let file = File::options().read(true).write(true).open(&path).context(&shown_path)?;
+    let (offset, evidence) = injection
+        .damage(&file, intact.offset..intact.offset + intact.value.len() as u64)
+        .context(&shown_path)?;
     let (digest, proof) = match (corruption.damage, find()) {
         (Damage::FlipBit, Ok(Some(found))) if found.value != intact.value => {
             (Some(store::digest(&found.value)), "has another value")

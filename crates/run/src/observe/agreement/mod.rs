@@ -110,7 +110,7 @@ pub async fn compare_nodes(
     journal.write(Event::NodesCompared {
         compared,
         settled_late,
-        left_out: walked.left_out.iter().map(|(what, why)| format!("{what}: {why}")).collect(),
+        left_out: walked.left_out.iter().map(|(what, reason)| format!("{what}: {reason}")).collect(),
         differences: asked
             .iter()
             .filter_map(|asked| Some(asked.difference(&there, asked.rounds.last()?)))

@@ -120,8 +120,8 @@ mod tests {
     use std::time::Instant;
 
     async fn journal_after(planted: &str) -> String {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::at(place.path());
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::at(directory.path());
         fs::create_dir(folder.private()).unwrap();
         fs::write(folder.run_json(), "{}").unwrap();
         fs::write(folder.history(), planted).unwrap();

@@ -34,7 +34,11 @@ pub fn search(
     let PlaintextSearch { secrets, forms, .. } = searching.found;
     searching.found = PlaintextSearch { secrets, forms, ..removed };
     // The run folder comes first, because a leak there must be reported whatever the servers wrote.
-    searching.place(PlaceKind::RunFolder, None, vec![folder.run_json(), folder.journal(), folder.history()]);
+    searching.location(
+        PlaceKind::RunFolder,
+        None,
+        vec![folder.run_json(), folder.journal(), folder.history()],
+    );
     for node in &remains.nodes {
         for kind in PlaceKind::OF_SERVERS {
             searching.of_node(node, kind);
@@ -42,7 +46,7 @@ pub fn search(
     }
     let snapshots = folder.snapshots()?;
     if !snapshots.is_empty() {
-        searching.place(PlaceKind::Snapshot, None, snapshots);
+        searching.location(PlaceKind::Snapshot, None, snapshots);
     }
     Ok(searching.found)
 }
@@ -94,7 +98,7 @@ impl<'a> Searching<'a> {
                 }
             }
         }
-        self.place(kind, Some(&node.id), paths);
+        self.location(kind, Some(&node.id), paths);
     }
 
     fn unread(&mut self, node: Option<&NodeId>, reason: String, absent: bool) {
@@ -102,7 +106,7 @@ impl<'a> Searching<'a> {
         self.found.unread.push(Unread { node, reason, absent });
     }
 
-    fn place(&mut self, kind: PlaceKind, node: Option<&NodeId>, paths: Vec<PathBuf>) {
+    fn location(&mut self, kind: PlaceKind, node: Option<&NodeId>, paths: Vec<PathBuf>) {
         self.index_of(kind, node);
         for path in paths {
             if let Err(error) = self.file(kind, node, &path) {
@@ -113,17 +117,17 @@ impl<'a> Searching<'a> {
 
     /// The index of a place, which is added if it is new.
     fn index_of(&mut self, kind: PlaceKind, node: Option<&NodeId>) -> usize {
-        let places = &mut self.found.places;
-        let known = places.iter().position(|place| place.kind == kind && place.node.as_ref() == node);
+        let locations = &mut self.found.places;
+        let known = locations.iter().position(|index| index.kind == kind && index.node.as_ref() == node);
         known.unwrap_or_else(|| {
-            places.push(SearchedPlace {
+            locations.push(SearchedPlace {
                 kind,
                 node: node.cloned(),
                 files: 0,
                 bytes: 0,
                 control_found: false,
             });
-            places.len() - 1
+            locations.len() - 1
         })
     }
 
@@ -147,19 +151,19 @@ impl<'a> Searching<'a> {
     ) -> io::Result<()> {
         let found = self.search.run(text, self.is_cancelled)?;
         let index = self.index_of(kind, node);
-        let place = &mut self.found.places[index];
-        place.files += 1;
-        place.bytes += found.bytes;
-        let mut of_kind = self.controls.iter().enumerate().filter(|(_, (kind, _))| *kind == place.kind);
-        place.control_found |= of_kind.any(|(number, _)| found.has_control(number));
+        let searched = &mut self.found.places[index];
+        searched.files += 1;
+        searched.bytes += found.bytes;
+        let mut of_kind = self.controls.iter().enumerate().filter(|(_, (kind, _))| *kind == searched.kind);
+        searched.control_found |= of_kind.any(|(number, _)| found.has_control(number));
         let is_log = matches!(kind, PlaceKind::Audit | PlaceKind::ServerLog);
         let tokens = if is_log { found.tokens().cloned() } else { None };
         for hit in found.hits.into_iter().chain(tokens) {
             self.found.hits_total += hit.times;
             if self.found.hits.len() < HITS_MAX {
                 self.found.hits.push(PlaintextHit {
-                    kind: place.kind,
-                    node: place.node.clone(),
+                    kind: searched.kind,
+                    node: searched.node.clone(),
                     file: file.to_owned(),
                     offset: hit.offset,
                     times: hit.times,
@@ -187,14 +191,14 @@ mod tests {
     }
 
     fn searched_with(audit: &str, journal: &str, snapshot: Option<&str>) -> PlaintextSearch {
-        let place = tempfile::tempdir().unwrap();
-        let folder = RunFolder::make(place.path()).unwrap();
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::make(directory.path()).unwrap();
         if let Some(content) = snapshot {
             let mut packed = GzEncoder::new(Vec::new(), Compression::best());
             packed.write_all(content.as_bytes()).unwrap();
             folder.write_snapshot("under-load", &packed.finish().unwrap()).unwrap();
         }
-        let at = |name: &str| place.path().join(name);
+        let at = |name: &str| directory.path().join(name);
         fs::create_dir_all(at("data/raft")).unwrap();
         fs::write(at("data/raft/raft.db"), "sys/policy/tenant-t1 \0\0").unwrap();
         fs::write(at("n1.log"), "Api Address: https://127.0.0.1:7\n").unwrap();
@@ -226,7 +230,7 @@ mod tests {
         let found = searched("path: tenants/t1", "");
         assert_eq!((found.hits_total, &found.unread[..]), (0, &[][..]));
         assert!(found.places.iter().all(|place| place.control_found), "{:?}", found.places);
-        let files: Vec<_> = found.places.iter().map(|place| (place.kind, place.files)).collect();
+        let files: Vec<_> = found.places.iter().map(|searched| (searched.kind, searched.files)).collect();
         let [audit, log, data] = PlaceKind::OF_SERVERS;
         assert_eq!(files, [(PlaceKind::RunFolder, 3), (audit, 1), (log, 1), (data, 1)]);
     }
@@ -235,8 +239,8 @@ mod tests {
     fn the_unpacked_content_of_a_snapshot_is_searched() {
         let scan = |content| {
             let found = searched_with("path: tenants/t1", "", Some(content));
-            let place = found.places.iter().find(|place| place.kind == PlaceKind::Snapshot).unwrap();
-            (found.hits_total, place.files, place.control_found)
+            let searched = found.places.iter().find(|searched| searched.kind == PlaceKind::Snapshot).unwrap();
+            (found.hits_total, searched.files, searched.control_found)
         };
         assert_eq!(scan("sys/policy/tenant-t1"), (0, 1, true));
         assert_eq!(scan("sys/policy/tenant-t1 vqc0123456789ab"), (1, 1, true));
@@ -260,7 +264,7 @@ mod tests {
         assert_eq!((ours.kind, ours.file.as_str(), ours.offset), (PlaceKind::RunFolder, "journal.jsonl", 0));
         assert_eq!((audit.kind, audit.form.as_str(), audit.offset), (PlaceKind::Audit, "base64", 15));
         assert!(!serde_json::to_string(&found).unwrap().contains("vqc0123456789ab"));
-        let place = found.places.iter().find(|place| place.kind == PlaceKind::Audit).unwrap();
-        assert!(!place.control_found);
+        let searched = found.places.iter().find(|searched| searched.kind == PlaceKind::Audit).unwrap();
+        assert!(!searched.control_found);
     }
 }

@@ -98,15 +98,15 @@ pub(super) async fn save_store(run: &Run<'_>) -> Result<(), RunError> {
     }
     let failed = |error: &dyn std::fmt::Display| RunError::SetUp(format!("the node that is filled: {error}"));
     // `clean` removes the folder `nodes` of a killed run.
-    let place = RunFolder::make(folder.private().join("nodes/fill"))?;
-    let _lock = FileLock::try_acquire(&place.lock()).map_err(|error| failed(&error))?;
+    let folder = RunFolder::make(folder.private().join("nodes/fill"))?;
+    let _lock = FileLock::try_acquire(&folder.lock()).map_err(|error| failed(&error))?;
     let scenario = of_one_node(&request.scenario);
     let alone =
-        Testbed::prepare(&request.backend, &request.server, &scenario, &place, &random_run_id()).await?;
+        Testbed::prepare(&request.backend, &request.server, &scenario, &folder, &random_run_id()).await?;
     let filled = stop.race(fill_and_save(run, &alone, &fill, saved)).await.unwrap_or(Ok(()));
     alone.tear_down().await?;
-    filled.map_err(|error| failed(&format!("{error}; its log is in {}", place.logs().display())))?;
-    std::fs::remove_dir_all(place.root()).map_err(|error| failed(&error))
+    filled.map_err(|error| failed(&format!("{error}; its log is in {}", folder.logs().display())))?;
+    std::fs::remove_dir_all(folder.root()).map_err(|error| failed(&error))
 }
 
 fn of_one_node(scenario: &Scenario) -> Scenario {

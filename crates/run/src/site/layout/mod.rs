@@ -36,8 +36,9 @@ impl Layout {
     pub fn new(hosts: &[NodeHost], count: usize, files: fn(&NodeHost) -> &[ConfigFile]) -> Result<Self> {
         let mut nodes = Vec::new();
         for index in 0..count {
-            let own = hosts.get(index).filter(|host| !files(host).is_empty());
-            let mut texts: Vec<_> = files(own.unwrap_or(&hosts[0])).iter().map(EditedFile::new).collect();
+            let given_host = hosts.get(index).filter(|host| !files(host).is_empty());
+            let mut texts: Vec<_> =
+                files(given_host.unwrap_or(&hosts[0])).iter().map(EditedFile::new).collect();
             texts.iter_mut().for_each(replace_hcl_secrets);
             let config = NodeConfig::new(texts, hosts.get(index).unwrap_or(&hosts[0]).environment.clone())?;
             let names = hosts
@@ -46,7 +47,7 @@ impl Layout {
                 .flat_map(|host| &host.names)
                 .map(|name| name.to_lowercase())
                 .collect();
-            nodes.push(NodeLayout { names, config, is_copy: own.is_none() });
+            nodes.push(NodeLayout { names, config, is_copy: given_host.is_none() });
         }
         let mut layout = Self { nodes, shared: hosts[0].shared_names.clone(), assumptions: Vec::new() };
         layout.assign_claimed_names();
@@ -91,13 +92,13 @@ impl Layout {
                     || peers.len() > 1 && peers.contains(&name)
                     || first_label(&name).contains(|c: char| c.is_ascii_digit()));
             let strength = |(index, node): &(usize, &NodeLayout)| {
-                let own = claims(node);
+                let claimed = claims(node);
                 let is_only_one =
-                    own.iter().all(|other| *other == name || is_address(other) != is_address(&name));
+                    claimed.iter().all(|other| *other == name || is_address(other) != is_address(&name));
                 (
                     is_only_one,
                     node.is_called(&name),
-                    own.iter().filter(|own| **own == name).count(),
+                    claimed.iter().filter(|candidate| **candidate == name).count(),
                     Reverse(*index),
                 )
             };
@@ -123,7 +124,7 @@ impl Layout {
             let mut open: Vec<_> = peers.iter().filter(|name| !self.is_taken(name)).collect();
             open.sort();
             open.dedup();
-            let unlisted = |index: &usize| !self.nodes[*index].names.iter().any(|own| peers.contains(own));
+            let unlisted = |index: &usize| !self.nodes[*index].names.iter().any(|name| peers.contains(name));
             let mut candidates: Vec<_> = (0..self.nodes.len()).filter(unlisted).collect();
             if open.len() < candidates.len() {
                 // A file may list only the other nodes.
@@ -143,13 +144,13 @@ impl Layout {
     fn give(&mut self, index: usize, name: &str) {
         let node = &mut self.nodes[index];
         // A short name and a long one are no rivals.
-        let is_rival = |own: &&String| {
-            is_address(own) == is_address(name)
-                && !own.starts_with(&format!("{name}."))
-                && !name.starts_with(&format!("{own}."))
+        let is_rival = |candidate: &&String| {
+            is_address(candidate) == is_address(name)
+                && !candidate.starts_with(&format!("{name}."))
+                && !name.starts_with(&format!("{candidate}."))
         };
-        if let Some(own) = node.names.iter().find(is_rival) {
-            let done = format!("{name} of `retry_join` and {own} were taken to be one host.");
+        if let Some(rival) = node.names.iter().find(is_rival) {
+            let done = format!("{name} of `retry_join` and {rival} were taken to be one host.");
             self.assumptions
                 .push(FileDifference::decisive(done, "whether they are").in_file(node.config.path()));
         }
@@ -161,10 +162,14 @@ impl Layout {
         for index in (1..self.nodes.len()).filter(|index| self.nodes[*index].is_copy).collect::<Vec<_>>() {
             let mut pairs = Vec::new();
             for old in self.nodes[0].names.clone() {
-                let known = self.nodes[index].names.iter().find(|own| is_address(own) == is_address(&old));
+                let known = self.nodes[index]
+                    .names
+                    .iter()
+                    .find(|candidate| is_address(candidate) == is_address(&old));
                 let is_unused = |new: &String| pairs.iter().all(|(_, used)| used != new);
-                let alike =
-                    known.map(|own| old.replacen(first_label(&old), first_label(own), 1)).filter(is_unused);
+                let alike = known
+                    .map(|known_name| old.replacen(first_label(&old), first_label(known_name), 1))
+                    .filter(is_unused);
                 let free = || (1..).map(|steps| following(&old, steps)).find(|new| !self.is_taken(new));
                 let new = alike.or_else(free).unwrap_or_default();
                 if !self.is_taken(&new) {
@@ -188,8 +193,8 @@ impl Layout {
         let patterns: Vec<_> = self.given().map(|(_, node)| (node, node.patterns())).collect();
         let mut found = Vec::new();
         if patterns.len() > 2 {
-            for (node, own) in patterns.iter() {
-                for (text, pattern) in own {
+            for (node, node_patterns) in patterns.iter() {
+                for (text, pattern) in node_patterns {
                     let count =
                         |all: &[(String, String)]| all.iter().filter(|(_, other)| other == pattern).count();
                     let others: Vec<_> =
@@ -199,7 +204,8 @@ impl Layout {
                             .map(|(_, pattern)| pattern)
                             .eq(others[0].1.iter().map(|(_, pattern)| pattern))
                     };
-                    if others.iter().all(|(_, theirs)| agree(theirs) && count(theirs) < count(own)) {
+                    if others.iter().all(|(_, theirs)| agree(theirs) && count(theirs) < count(node_patterns))
+                    {
                         let done =
                             format!("{text} was created, although the other nodes have nothing like it.");
                         let untested = "whether it exists in production";
@@ -216,7 +222,10 @@ impl NodeLayout {
     /// Whether its id or one of its names begins as this name does.
     fn is_called(&self, name: &str) -> bool {
         let id = if self.is_copy { None } else { self.config.node_id() };
-        self.names.iter().chain(&id).any(|own| first_label(own).eq_ignore_ascii_case(first_label(name)))
+        self.names
+            .iter()
+            .chain(&id)
+            .any(|known_name| first_label(known_name).eq_ignore_ascii_case(first_label(name)))
     }
 
     /// Each name and path that has to exist, and what is left of it without the node's own part.

@@ -46,7 +46,7 @@ fn a_stand_in_has_another_key_exactly_if_the_user_has() {
 fn a_doubtful_assumption_is_decisive() {
     let sound = aws("us-gov-west-1", "a");
     assert_eq!(prepared(&[&sound, &sound]).unwrap().1, "");
-    for (nodes, words) in [
+    for (nodes, expected) in [
         (&[&*aws("eu-west1", "a")][..], "AWS has none like it"),
         (&[&aws("eu-west-1", "arn:aws:kms:eu-west-2:1:key/a")], "do not identify"),
         (&["seal \"azurekeyvault\" { key_name = \"a\" }"], "do not identify"),
@@ -54,7 +54,7 @@ fn a_doubtful_assumption_is_decisive() {
         (&["retry_join { auto_join = \"provider=asw\" }"], "known provider"),
     ] {
         let listed = prepared(nodes).unwrap().1;
-        assert!(listed.contains(words), "{words}: {listed}");
+        assert!(listed.contains(expected), "{expected}: {listed}");
     }
     let assumptions = Assumptions::default();
     assumptions.check_port("Consul", &Address::parse("http://consul:8501").unwrap());

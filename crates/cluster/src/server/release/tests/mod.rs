@@ -172,12 +172,15 @@ fn the_error_names_the_file_that_the_host_lacks() {
 #[test]
 fn a_file_with_the_right_hash_may_still_be_no_package() {
     let mut world = World::new();
-    for (zip, why) in [(b"no zip".to_vec(), "zip"), (zip("other", ""), "there is no vault in it")] {
+    for (zip, reason) in [(b"no zip".to_vec(), "zip"), (zip("other", ""), "there is no vault in it")] {
         world.host.put(LIST, Reply::Whole(list_of(&zip, "1.21.1")));
         world.zip = zip;
         world.put_zip(Reply::Whole);
         let error = world.refused("1.21.1");
-        assert!(matches!(&error, ReleaseError::Package { why: message } if message.contains(why)), "{error}");
+        assert!(
+            matches!(&error, ReleaseError::Package { why: message } if message.contains(reason)),
+            "{error}"
+        );
     }
 }
 

@@ -3,7 +3,7 @@
 
 mod roles;
 
-use super::files::Files;
+use super::files::AnsibleFiles;
 use super::inventory::Inventory;
 use super::modelled;
 use super::overrides::Overrides;
@@ -13,7 +13,7 @@ use crate::budget::{Budget, ITEM_STEPS};
 use crate::template::jinja::{Evaluated, Layer, Scope, Truth, guess, is_yes, unknown};
 use crate::tree::folder_of;
 use crate::yaml_tree::Node;
-use crate::{Place, Source};
+use crate::{Source, SourceLocation};
 use minijinja::Value;
 use minijinja::value::ValueKind;
 use roles::{Exports, RoleUse};
@@ -31,7 +31,7 @@ pub struct Visit<'f> {
     /// The includes that lead to no file that can be read, or beyond the limits.
     pub lost: Vec<Task<'f>>,
     /// A part of the playbook that is not modelled, and may change any fact.
-    pub unmodelled: Option<Place>,
+    pub unmodelled: Option<SourceLocation>,
     included: Scope,
     facts: Scope,
 }
@@ -58,7 +58,7 @@ struct Frame {
 }
 
 impl Frame {
-    fn doubt_if(&mut self, is_doubtful: bool) {
+    fn mark_uncertain_if(&mut self, is_doubtful: bool) {
         if is_doubtful {
             self.runs = self.runs.min(Truth::Possible);
         }
@@ -66,7 +66,7 @@ impl Frame {
 }
 
 struct Walk<'w, 'f> {
-    files: &'f Files<'f>,
+    files: &'f AnsibleFiles<'f>,
     play: &'w Play,
     overrides: &'w Overrides,
     /// The defaults of all roles of the play.
@@ -88,7 +88,7 @@ pub fn visits<'f>(
     plays: &[&Play],
     inventory: &Inventory,
     overrides: &Overrides,
-    files: &'f Files<'f>,
+    files: &'f AnsibleFiles<'f>,
 ) -> BTreeMap<String, Visit<'f>> {
     let mut visits = BTreeMap::<String, Visit>::new();
     let mut by_folder = BTreeMap::new();
@@ -100,7 +100,7 @@ pub fn visits<'f>(
     let facts = Scope::default().with(overrides.facts.clone());
     for play in plays {
         let mut hosts = inventory.select(&play.hosts.text());
-        let folder = folder_of(&play.node.place.file);
+        let folder = folder_of(&play.node.location.file);
         // A play on the controller installs nothing, but may change the inventory.
         let is_local = hosts.is_empty() && matches!(&*play.hosts.text(), "localhost" | "127.0.0.1");
         if is_local {
@@ -152,7 +152,7 @@ pub fn visits<'f>(
                 imported: Default::default(),
                 visit,
             };
-            Budget::for_file(&play.node.place.file, || walk.play());
+            Budget::for_file(&play.node.location.file, || walk.play());
         }
     }
     let unmodelled = visits.values().chain([&controller]).find_map(|visit| visit.unmodelled.clone());
@@ -167,14 +167,14 @@ impl<'f> Walk<'_, 'f> {
         let mut frame = Frame { runs, ..Frame::default() };
         for entry in [node].into_iter().chain(imports) {
             self.variables.push(self.files.layer(entry.get("vars")));
-            self.visit.files.insert(entry.place.file.clone());
+            self.visit.files.insert(entry.location.file.clone());
         }
         for prompt in node.list("vars_prompt") {
             let value = prompt.get("default").map_or_else(unknown, |value| guess(self.files.value(value)));
             self.variables.push(Layer::of(prompt.text("name").map(|name| (name, value))));
         }
         for entry in node.one_or_list("vars_files") {
-            let mut arguments = Node::empty_map(&entry.place);
+            let mut arguments = Node::empty_map(&entry.location);
             arguments.set("file", entry.items().first().unwrap_or(entry).clone());
             let loaded = self.load(&self.task(Module::Variables, arguments, &frame));
             self.variables = self.variables.clone().then(&loaded);
@@ -198,7 +198,7 @@ impl<'f> Walk<'_, 'f> {
             self.sections(&frame);
         }
         if Budget::is_spent() {
-            self.visit.unmodelled = Some(node.place.clone());
+            self.visit.unmodelled = Some(node.location.clone());
         }
     }
 
@@ -243,7 +243,7 @@ impl<'f> Walk<'_, 'f> {
 
     fn enter_block(&self, block: &Node, frame: &mut Frame) {
         self.inherit(block, frame);
-        frame.doubt_if(modelled::other_entries(block).next().is_some());
+        frame.mark_uncertain_if(modelled::other_entries(block).next().is_some());
     }
 
     fn scope(&self, frame: &Frame) -> Scope {
@@ -267,7 +267,7 @@ impl<'f> Walk<'_, 'f> {
             scope: self.scope(frame),
             runs: if self.may_have_ended { frame.runs.min(Truth::Possible) } else { frame.runs },
             is_delegated: frame.is_delegated,
-            play: self.play.node.place.clone(),
+            play: self.play.node.location.clone(),
             roles: frame.roles.clone(),
             files: self.files,
         }
@@ -282,7 +282,8 @@ impl<'f> Walk<'_, 'f> {
             return Truth::No;
         }
         let tags = node.one_or_list("tags");
-        let is_on_demand = tags.iter().any(|tag| tag.words().split([',', ' ']).any(|tag| tag == "never"));
+        let is_on_demand =
+            tags.iter().any(|tag| tag.plain_text().split([',', ' ']).any(|tag| tag == "never"));
         node.one_or_list("when")
             .iter()
             .map(|condition| self.files.value(condition))
@@ -303,7 +304,7 @@ impl<'f> Walk<'_, 'f> {
         let mut frame = outer.clone();
         frame.open_files.push(source.file.clone());
         if Budget::nested(ITEM_STEPS, || follow(self, &document, &frame)).is_none() {
-            self.visit.unmodelled = Some(by.place().clone());
+            self.visit.unmodelled = Some(by.location().clone());
         }
     }
 
@@ -318,9 +319,9 @@ impl<'f> Walk<'_, 'f> {
             frame.is_included |= passes_parameters;
             let others: Vec<_> =
                 modelled::other_entries(node).filter_map(|(key, _)| key.rsplit('.').next()).collect();
-            frame.doubt_if(others.len() > 1);
+            frame.mark_uncertain_if(others.len() > 1);
             if node.get("delegate_facts").is_some() && node.mentions("set_fact") {
-                self.visit.unmodelled = Some(node.place.clone());
+                self.visit.unmodelled = Some(node.location.clone());
             }
             if node.get("block").is_some() {
                 self.enter_block(node, &mut frame);
@@ -397,13 +398,15 @@ impl<'f> Walk<'_, 'f> {
     fn act(&mut self, mut task: Task<'f>, mut frame: Frame) {
         let differs_by_host =
             matches!(task.module, Module::Template | Module::Copy | Module::SetFact | Module::Variables);
-        frame.doubt_if(!modelled::covers_arguments(&task) || frame.may_be_left_out && differs_by_host);
+        frame.mark_uncertain_if(
+            !modelled::covers_arguments(&task) || frame.may_be_left_out && differs_by_host,
+        );
         task.runs = task.runs.min(frame.runs);
         match task.module {
-            Module::Inventory => self.visit.unmodelled = Some(task.place().clone()),
+            Module::Inventory => self.visit.unmodelled = Some(task.location().clone()),
             Module::Role => self.role(task, RoleUse::Included, frame),
             Module::Tasks => {
-                frame.doubt_if(!task.is_sure_of(&["file", "free_form"]));
+                frame.mark_uncertain_if(!task.is_sure_of(&["file", "free_form"]));
                 let found = task.find("tasks", &task.text(&["file", "free_form"]));
                 for source in &found {
                     // Of the files that an unknown name could mean, each is followed once.

@@ -54,7 +54,7 @@ impl<'f> Walk<'_, 'f> {
     }
 
     fn role_task(&self, entry: &Node, frame: &Frame) -> Task<'f> {
-        let mut arguments = Node::empty_map(&entry.place);
+        let mut arguments = Node::empty_map(&entry.location);
         arguments.set("name", entry.get("role").or(entry.get("name")).unwrap_or(entry).clone());
         self.task(Module::Role, arguments, frame)
     }
@@ -104,11 +104,11 @@ impl<'f> Walk<'_, 'f> {
                 _ => self.publish(&exports),
             }
         }
-        frame.doubt_if(!task.is_sure_of(&["name", "tasks_from", "vars_from", "defaults_from"]));
+        frame.mark_uncertain_if(!task.is_sure_of(&["name", "tasks_from", "vars_from", "defaults_from"]));
         if let RoleUse::Listed(entry) | RoleUse::Imported(entry) = used {
             self.inherit(entry, &mut frame);
             // The other entries are the role's parameters.
-            frame.doubt_if(
+            frame.mark_uncertain_if(
                 modelled::other_entries(entry)
                     .any(|(key, _)| key == "module_defaults" || key == "check_mode"),
             );

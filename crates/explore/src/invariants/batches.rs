@@ -1,7 +1,7 @@
 //! An item of a batch gets the result that it gets as a request of its own.
 
 use crate::case::{Case, Relation};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::Argument;
 use crate::session::{Exchange, Session};
 use crate::vocabulary::VOCABULARY;
@@ -23,9 +23,9 @@ pub fn check(session: &mut Session, single: &Exchange) -> Option<()> {
     let batch = session.send(request.clone().with(BATCH, Argument::List(vec![Argument::Map(item)])))?;
     let result = |name: &str| batch.id.at(&["data", "batch_results", "0", name]);
     batch.response.at(&["data", "batch_results"]).as_array().filter(|_| batch.response.is_success())?;
-    session.tally.checked(Law::TakesEffect);
+    session.tally.checked(Invariant::TakesEffect);
     for name in single.response.at(&["data"]).as_object()?.keys() {
-        let case = Case::new(Law::TakesEffect, format!("{} {name} in a batch", request.operation));
+        let case = Case::new(Invariant::TakesEffect, format!("{} {name} in a batch", request.operation));
         // An item can lack a field that a request may leave out. The server then says so.
         let case = case.when(Relation::Equals.of(result("error"), Value::Null));
         let case = case.when(Relation::Differs.of(result(name), single.id.at(&["data", name])));

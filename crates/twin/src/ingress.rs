@@ -9,12 +9,12 @@ use vaultquake_input::client_path::{BalancerAddresses, ConfigError, balancer_con
 use vaultquake_intake::{Balancer, BalancerProgram, Code, Deployment, HealthCheck, Route};
 use vaultquake_model::{BalancerKind, ConfigFile};
 
-pub enum Entrance {
+pub enum Ingress {
     /// Clients find the leader themselves.
     Direct,
     /// A service follows the leader, and no file shows how fast.
     AssumedService,
-    Own {
+    UserSupplied {
         name: &'static str,
         file: Box<GivenFile>,
         kind: BalancerKind,
@@ -29,7 +29,7 @@ pub enum Entrance {
     Untested(String),
 }
 
-impl Entrance {
+impl Ingress {
     pub fn of(deployment: &Deployment, equipment: &Equipment) -> Self {
         let nodes = deployment.facts.node_count();
         let has = |code| deployment.findings.iter().any(|finding| finding.code == code);
@@ -95,11 +95,11 @@ impl Entrance {
         }
         let as_given = kind_of(balancer, ConfigFile { path: "".into(), text: source.text.clone() });
         if let Some(lack) = &equipment.lacks_namespaces
-            && let Some(ConfigError { line, why, .. }) = rewriting_error(&as_given)
+            && let Some(ConfigError { line, reason, .. }) = rewriting_error(&as_given)
         {
-            let place = source.place(line);
+            let location = source.location(line);
             return Self::Untested(format!(
-                "{name} was not tested. {place}: {why} without hosts, and {lack}."
+                "{name} was not tested. {location}: {reason} without hosts, and {lack}."
             ));
         }
         // HAProxy demands a final line end, which a text may lose when we render or unwrap it.
@@ -111,7 +111,7 @@ impl Entrance {
         let replace_secrets =
             if program == BalancerProgram::Nginx { replace_nginx_secrets } else { replace_haproxy_secrets };
         let file = GivenFile::new(Owner::ClientPath, format!("files/{file}"), &source, replace_secrets);
-        Self::Own { name, kind: kind_of(balancer, file.config_file()), file: file.into() }
+        Self::UserSupplied { name, kind: kind_of(balancer, file.config_file()), file: file.into() }
     }
 
     fn stand_in(name: &str, rule: &'static str, text: String, equipment: &Equipment) -> Self {

@@ -1,7 +1,7 @@
 //! A quota limits the logins of its mount or role, however they are encoded.
 
 use crate::case::Case;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Method, Request};
 use crate::session::Session;
 use serde_json::json;
@@ -24,11 +24,11 @@ pub fn check(session: &mut Session, mount: &str, login: &Request) -> Option<()> 
                 let logins = session.send_all(vec![Request { is_form, ..login.clone() }; LOGINS]);
                 let accepted = logins.iter().filter(|login| login.response.is_success()).count();
                 if accepted > 0 {
-                    session.tally.checked(Law::TakesEffect);
+                    session.tally.checked(Invariant::TakesEffect);
                 }
                 if accepted == LOGINS {
                     let case = Case::new(
-                        Law::TakesEffect,
+                        Invariant::TakesEffect,
                         format!("{}{encoding} escapes the quota of its {scope}", login.operation),
                     );
                     let case = case

@@ -17,14 +17,14 @@ const FAILOVER_DEFAULT: Span = Span::from_secs(60);
 
 pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
     let mut by_reason: Vec<(&str, Vec<&str>)> = Vec::new();
-    for NotRun { event, why, .. } in not_run.iter().filter(|drill| drill.is_needed) {
-        match by_reason.iter_mut().find(|(other, _)| other == why) {
+    for NotRun { event, reason, .. } in not_run.iter().filter(|drill| drill.is_needed) {
+        match by_reason.iter_mut().find(|(other, _)| other == reason) {
             Some((_, events)) => events.push(describe(*event).subject),
-            None => by_reason.push((why, vec![describe(*event).subject])),
+            None => by_reason.push((reason, vec![describe(*event).subject])),
         }
     }
-    let sentence = |(why, events): (&str, Vec<&str>)| {
-        format!("{NO_DRILL_SHOWS} {}: {}.", listed(events, "or"), why.trim_end_matches('.'))
+    let sentence = |(reason, events): (&str, Vec<&str>)| {
+        format!("{NO_DRILL_SHOWS} {}: {}.", listed(events, "or"), reason.trim_end_matches('.'))
     };
     let mut undecided = questions::sentences(&variant.deployment);
     undecided.extend(by_reason.into_iter().map(sentence));
@@ -34,7 +34,7 @@ pub fn undecided(variant: &Variant, not_run: &[NotRun]) -> Vec<String> {
     undecided.extend(slow_switch(&variant.deployment));
     undecided.extend(variant.plan.gaps.iter().cloned());
     let unread = variant.deployment.unread.iter();
-    undecided.extend(unread.map(|file| format!("{} was not used: {}", file.path.display(), file.why)));
+    undecided.extend(unread.map(|file| format!("{} was not used: {}", file.path.display(), file.reason)));
     let has_stand_in = variant.all_readings().any(|run| run.has_stand_in);
     if has_stand_in && let Some(storage) = &variant.deployment.server.config.untested_storage {
         undecided
@@ -63,7 +63,7 @@ fn slow_switch(deployment: &Deployment) -> Option<String> {
     Some(format!(
         "The checks at {} can take {} to follow a new leader, which a drill may not meet. Check more often, \
          or allow more than that with `failover` in vaultquake.yaml.",
-        balancer.place, balancer.switch_time
+        balancer.location, balancer.switch_time
     ))
 }
 

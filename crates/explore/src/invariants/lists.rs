@@ -1,7 +1,7 @@
 //! Lists agree with reads, and pages with lists.
 
 use crate::case::{Case, Condition, Relation};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Argument, Method, Operation, parameter};
 use crate::session::{Exchange, Session};
 use crate::vocabulary::VOCABULARY;
@@ -20,12 +20,12 @@ pub fn check_membership(session: &mut Session, read: &Exchange) -> Option<()> {
         _ => true,
     };
     let is_listed = operation.method == Method::Get && session.description.has(Method::List, parent);
-    if !is_simple || !is_listed || VOCABULARY.excepts(Law::Lists, operation, "keys") {
+    if !is_simple || !is_listed || VOCABULARY.excepts(Invariant::Lists, operation, "keys") {
         return None;
     }
     let list = session.current(read.request.redirected(&Operation::new(Method::List, parent))?)?;
-    session.tally.checked(Law::Lists);
-    let mut case = Case::new(Law::Lists, &list.request.operation).given(&[read.id]);
+    session.tally.checked(Invariant::Lists);
+    let mut case = Case::new(Invariant::Lists, &list.request.operation).given(&[read.id]);
     case = match read.response.status() {
         200 => case.when(Relation::Lacks.of(list.id.at(KEYS), name.clone())),
         404 => case.when(Relation::Contains.of(list.id.at(KEYS), name.clone())),
@@ -54,12 +54,12 @@ pub fn check_keys(session: &mut Session, list: &Exchange) -> Option<()> {
         let listed = list.id.at(&["data", "keys", &index.to_string()]);
         let request = list.request.clone().with(name, listed.clone());
         let read = session.send(request.redirected(object)?)?;
-        session.tally.checked(Law::Lists);
-        if read.response.status() != 404 || VOCABULARY.excepts(Law::Lists, object, "keys") {
+        session.tally.checked(Invariant::Lists);
+        if read.response.status() != 404 || VOCABULARY.excepts(Invariant::Lists, object, "keys") {
             continue;
         }
         let mut case =
-            Case::new(Law::Lists, format!("{operation} names what is not there")).given(&[read.id]);
+            Case::new(Invariant::Lists, format!("{operation} names what is not there")).given(&[read.id]);
         if is_folder {
             let folder = session.send(request.redirected(&Operation::new(Method::List, &object.path))?)?;
             if !folder.response.is_refusal() {
@@ -83,12 +83,12 @@ pub fn check_pages(session: &mut Session, list: &Exchange) -> Option<()> {
         session.send(limited.clone()).filter(|page| *page.response.at(KEYS) == json!([first]))?;
     let key = |index: &str| list.id.at(&["data", "keys", index]);
     let page = session.send(limited.with("after", key("0")))?;
-    session.tally.checked(Law::Lists);
+    session.tally.checked(Invariant::Lists);
     if *page.response.at(KEYS) != json!([second]) {
         let is_page = |page: &Exchange, relation: Relation, index| {
             relation.of(page.id.at(KEYS), Argument::List(vec![key(index).into()]))
         };
-        let case = Case::new(Law::Lists, format!("{} after", list.request.operation))
+        let case = Case::new(Invariant::Lists, format!("{} after", list.request.operation))
             .when(is_page(&first_page, Relation::Equals, "0"))
             .when(Relation::Differs.of(key("1"), Value::Null))
             .when(is_page(&page, Relation::Differs, "1"));

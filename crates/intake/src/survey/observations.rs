@@ -49,13 +49,13 @@ const FAMILIAR: [(&str, &str, &str); 5] = [
 ];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum Sighting {
+pub enum Observation {
     /// A packaging that no reader follows, so it may be what really deploys the server.
     Foreign(&'static str),
     Other(&'static str),
 }
 
-impl Sighting {
+impl Observation {
     /// `None` if the file does not mention the server, or cannot change a fact.
     pub fn of(path: &Path, text: &str) -> Option<Self> {
         let name = path.file_name().unwrap_or_default().to_string_lossy();

@@ -2,13 +2,13 @@
 
 use crate::case::{Case, Relation};
 use crate::certificate::squeezed;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Argument, Method, Request};
 use crate::session::{Exchange, Session};
 use crate::vocabulary::VOCABULARY;
 use serde_json::Value;
 
-const LAW: Law = Law::TakesEffect;
+const INVARIANT: Invariant = Invariant::TakesEffect;
 
 pub fn check(session: &mut Session, write: &Exchange) -> Option<()> {
     let Request { operation, arguments, .. } = &write.request;
@@ -33,9 +33,9 @@ pub fn check(session: &mut Session, write: &Exchange) -> Option<()> {
         .at(&["certificate"])
         .as_object()
         .filter(|_| issued.request.operation.method == Method::Post)?;
-    session.tally.checked(LAW);
+    session.tally.checked(INVARIANT);
     let part = |name| issued.id.at(&["certificate", name]);
-    let family = |what: &str| Case::new(LAW, format!("a certificate {what}")).given(&[write.id]);
+    let family = |what: &str| Case::new(INVARIANT, format!("a certificate {what}")).given(&[write.id]);
     session.suspect(
         family("ends before it begins").when(Relation::Exceeds.of(part("not_before"), part("not_after"))),
     );

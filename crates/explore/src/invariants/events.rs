@@ -2,10 +2,10 @@
 
 use super::nodes::Upheaval;
 use crate::case::Case;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::session::{Exchange, SETTLE, Session};
 
-const LAW: Law = Law::Survives;
+const INVARIANT: Invariant = Invariant::Survives;
 
 /// `reads` are pairs from before and after.
 pub fn check(session: &mut Session, upheaval: &Upheaval, reads: &[(Exchange, Exchange)]) {
@@ -13,16 +13,16 @@ pub fn check(session: &mut Session, upheaval: &Upheaval, reads: &[(Exchange, Exc
     // One lost object shows in many reads.
     let mut reported = Vec::new();
     for (before, after) in reads {
-        session.tally.checked(LAW);
-        if session.differences(LAW, before, after).iter().all(|keys| reported.contains(keys)) {
+        session.tally.checked(INVARIANT);
+        if session.differences(INVARIANT, before, after).iter().all(|keys| reported.contains(keys)) {
             continue;
         }
         let pause = *pause.get_or_insert_with(|| session.wait(SETTLE));
         let Some(later) = session.read_again(after) else { continue };
-        let parts = session.differences(LAW, before, &later);
+        let parts = session.differences(INVARIANT, before, &later);
         let Some(keys) = parts.first() else { continue };
         let subject = format!("{} after {}", before.request.operation, upheaval.name);
-        let case = Case::new(LAW, subject).given(&upheaval.steps).given(&[pause]);
+        let case = Case::new(INVARIANT, subject).given(&upheaval.steps).given(&[pause]);
         session.suspect_after_pause(case.when(later.differs_from(before, keys)), before.id);
         reported.extend(parts);
     }
@@ -35,9 +35,9 @@ pub fn check_out_of_reach(session: &mut Session, upheaval: &Upheaval, reads: &[E
         read.response.is_success() && !read.request.operation.path.starts_with("auth/token/lookup")
     }) {
         let Some(after) = session.send(read.request.clone()) else { continue };
-        session.tally.checked(Law::Ends);
+        session.tally.checked(Invariant::Ends);
         if after.response.is_success() {
-            let mut case = Case::new(Law::Ends, format!("reads work after {}", upheaval.name));
+            let mut case = Case::new(Invariant::Ends, format!("reads work after {}", upheaval.name));
             case.needs_namespace = true;
             session.suspect(case.given(&upheaval.steps).given(&[after.id]));
         }

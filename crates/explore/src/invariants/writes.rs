@@ -1,7 +1,7 @@
 //! What one write may do to the reads around it.
 
 use crate::case::{Case, Condition, Relation};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Argument, Method};
 use crate::response::{is_same, normal};
 use crate::session::{Exchange, SETTLE, Session};
@@ -28,9 +28,13 @@ pub fn check(session: &mut Session, write: &Exchange, reads: &[(Exchange, Exchan
     }
     let creates = session.generator.repertoire.examples.iter().any(|(example, _)| example == operation);
     let must_exist = creates || before.response.is_success() || after.response.status() >= 500;
-    if must_exist && after.response.is_refusal() && !VOCABULARY.excepts(Law::ReadsBack, operation, "status") {
-        let case =
-            Case::new(Law::ReadsBack, operation).given(&[write.id, after.id]).when(has_no_warning(write));
+    if must_exist
+        && after.response.is_refusal()
+        && !VOCABULARY.excepts(Invariant::ReadsBack, operation, "status")
+    {
+        let case = Case::new(Invariant::ReadsBack, operation)
+            .given(&[write.id, after.id])
+            .when(has_no_warning(write));
         session.suspect_after_pause(case.keeping(write.request.arguments.keys()), after.id);
     }
     if operation.method == Method::Patch {
@@ -44,21 +48,21 @@ fn has_no_warning(exchange: &Exchange) -> Condition {
 }
 
 fn changes_nothing(session: &mut Session, write: &Exchange, reads: &[(Exchange, Exchange)]) -> Option<()> {
-    const LAW: Law = Law::RefusalChangesNothing;
+    const INVARIANT: Invariant = Invariant::RefusalChangesNothing;
     // Any request uses its token up a little.
     if write.request.token.is_some()
         || reads.is_empty()
-        || VOCABULARY.excepts(LAW, &write.request.operation, "status")
+        || VOCABULARY.excepts(INVARIANT, &write.request.operation, "status")
     {
         return None;
     }
-    session.tally.checked(LAW);
-    let case = Some(Case::new(LAW, &write.request.operation)).filter(|case| session.is_new(case))?;
+    session.tally.checked(INVARIANT);
+    let case = Some(Case::new(INVARIANT, &write.request.operation)).filter(|case| session.is_new(case))?;
     let (before, after) =
-        reads.iter().find(|(before, after)| !session.differences(LAW, before, after).is_empty())?;
+        reads.iter().find(|(before, after)| !session.differences(INVARIANT, before, after).is_empty())?;
     session.wait(SETTLE);
     let later = session.read_again(after)?;
-    let keys = session.differences(LAW, before, &later).into_iter().next()?;
+    let keys = session.differences(INVARIANT, before, &later).into_iter().next()?;
     let case = case.given(&[write.id]).when(later.differs_from(before, &keys));
     session.suspect_after_pause(case, before.id);
     Some(())
@@ -69,13 +73,13 @@ fn is_gone(session: &mut Session, delete: &Exchange, before: &Exchange, after: &
     // Deleting a setting brings its default back.
     if !operation.path.ends_with('}')
         || before.response.status() != 200
-        || VOCABULARY.excepts(Law::Ends, operation, "status")
+        || VOCABULARY.excepts(Invariant::Ends, operation, "status")
     {
         return None;
     }
-    session.tally.checked(Law::Ends);
+    session.tally.checked(Invariant::Ends);
     if after.response.status() == 200 {
-        let case = Case::new(Law::Ends, operation).given(&[delete.id]).when(has_no_warning(delete));
+        let case = Case::new(Invariant::Ends, operation).given(&[delete.id]).when(has_no_warning(delete));
         session.suspect_after_pause(
             case.when(Relation::Differs.of(after.id.at(&["data"]), Value::Null)),
             after.id,
@@ -92,16 +96,16 @@ fn patches_nothing_else(
 ) -> Option<()> {
     let operation = &patch.request.operation;
     let settable = &session.description.0.get(operation)?.fields;
-    let keys = session.differences(Law::ReadsBack, before, after).into_iter().find(|keys| {
+    let keys = session.differences(Invariant::ReadsBack, before, after).into_iter().find(|keys| {
         keys.get(1).is_some_and(|name| {
             settable.contains_key(name)
                 && !before.response.at(keys).is_null()
                 && !patch.request.arguments.contains_key(name)
-                && !VOCABULARY.excepts(Law::ReadsBack, operation, name)
+                && !VOCABULARY.excepts(Invariant::ReadsBack, operation, name)
         })
     })?;
-    let case =
-        Case::new(Law::ReadsBack, format!("{operation} changes {}", keys[1])).when(has_no_warning(patch));
+    let case = Case::new(Invariant::ReadsBack, format!("{operation} changes {}", keys[1]))
+        .when(has_no_warning(patch));
     session.suspect(case.when(after.differs_from(before, &keys))).map(drop)
 }
 
@@ -110,9 +114,9 @@ fn reads_back(session: &mut Session, write: &Exchange, before: &Exchange, after:
     let (name, written) = write.request.fields().find_map(|(name, argument)| {
         let Argument::Literal(written) = argument else { return None };
         let read = after.response.at(&["data"]).get(name)?;
-        session.tally.checked(Law::ReadsBack);
+        session.tally.checked(Invariant::ReadsBack);
         let is_ignored = is_ignored(written, before.response.at(&["data", name]), read);
-        if is_ignored && !VOCABULARY.excepts(Law::ReadsBack, operation, name) {
+        if is_ignored && !VOCABULARY.excepts(Invariant::ReadsBack, operation, name) {
             Some((name, written))
         } else {
             None
@@ -123,7 +127,7 @@ fn reads_back(session: &mut Session, write: &Exchange, before: &Exchange, after:
     let read = session.send(after.request.clone())?;
     let keys = ["data", name];
     if alone.response.is_success() && is_ignored(written, after.response.at(&keys), read.response.at(&keys)) {
-        let case = Case::new(Law::ReadsBack, format!("{operation} {name}"))
+        let case = Case::new(Invariant::ReadsBack, format!("{operation} {name}"))
             .when(has_no_warning(&alone))
             .when(has_no_warning(&read));
         let case = case.when(Condition::as_seen(read.id.at(&keys), &session.player.responses));

@@ -1,7 +1,7 @@
 //! The ways by which clients come to the balancer's host, and whether their requests get through.
 
 use super::needs::{Backend, Bind, Needs, is_local};
-use crate::client_path::setting::Setting;
+use crate::client_path::setting::ClientEnvironment;
 use crate::site::HostedNodes;
 use ipnet::Ipv4Net;
 use reqwest::Method;
@@ -44,12 +44,12 @@ fn stated_addresses(id: &str, nodes: &HostedNodes, scenario: &Scenario) -> Vec<A
 }
 
 /// The likeliest first. If the files state an address, no other is tried.
-pub fn entrances(
+pub fn ingresses(
     id: &str,
     needs: &Needs,
     backend: &Backend,
     nodes: &HostedNodes,
-    setting: &Setting,
+    setting: &ClientEnvironment,
 ) -> Result<Vec<Entrance>> {
     let is_reachable = |bind: &Bind| !bind.host.as_deref().is_some_and(is_local);
     let mut binds: Vec<_> = backend.binds.iter().collect();
@@ -66,8 +66,8 @@ pub fn entrances(
             _ if nodes_have_tls => &["https", "http"],
             _ => &["http"],
         };
-        let own = if is_reachable(bind) { bind.host.as_ref() } else { None };
-        let host = backend.public_name.as_ref().or(own).unwrap_or(&nodes.front.name);
+        let bound_host = if is_reachable(bind) { bind.host.as_ref() } else { None };
+        let host = backend.public_name.as_ref().or(bound_host).unwrap_or(&nodes.front.name);
         addresses.extend(schemes.iter().map(|scheme| Address {
             scheme: Some(scheme.to_string()),
             host: host.clone(),
@@ -104,11 +104,14 @@ fn client_hosts(needs: &Needs, nodes: &HostedNodes) -> Result<Vec<(Arc<Host>, Op
     let parse = |text: &String| {
         text.parse::<Ipv4Net>().ok().or_else(|| text.parse::<Ipv4Addr>().ok().map(Ipv4Net::from))
     };
-    let named =
-        needs.client_networks.iter().filter_map(parse).filter(|own| !is_local(&own.addr().to_string()));
+    let named = needs
+        .client_networks
+        .iter()
+        .filter_map(parse)
+        .filter(|allowed| !is_local(&allowed.addr().to_string()));
     let mut hosts = vec![(nodes.site.add_client_host("balanced-clients")?, None)];
     for (address, network) in
-        named.filter_map(|own| Some((nodes.site.free_address(&own)?, own))).take(TRIED_MAX)
+        named.filter_map(|allowed| Some((nodes.site.free_address(&allowed)?, allowed))).take(TRIED_MAX)
     {
         hosts.push((nodes.site.network.add_host(&[address])?, Some(network)));
     }
@@ -126,11 +129,11 @@ impl Entrance {
             ("https", 443) | ("http", 80) => address.host.clone(),
             _ => format!("{}:{port}", address.host),
         };
-        let own = nodes.site.ca.issue("balanced-client", Ipv4Addr::LOCALHOST.into())?;
+        let client_certificate = nodes.site.ca.issue("balanced-client", Ipv4Addr::LOCALHOST.into())?;
         let shows_certificate = bind.verifies_clients || nodes.client_certificate.is_some();
         let tls = TlsMaterial::from_files(
             &nodes.site.ca.ca_file(),
-            shows_certificate.then_some((&*own.cert_file, &*own.key_file)),
+            shows_certificate.then_some((&*client_certificate.cert_file, &*client_certificate.key_file)),
         )?;
         let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
         let endpoint = Endpoint::new(&format!("{scheme}://{}", listener.local_addr()?), Some(&tls))?
@@ -162,7 +165,7 @@ impl Entrance {
     }
 
     /// Writes and reads a secret, on as many connections as there are nodes.
-    pub async fn try_requests(&self, setting: &Setting<'_>) -> Result<()> {
+    pub async fn try_requests(&self, setting: &ClientEnvironment<'_>) -> Result<()> {
         if let Err(error) = self.from.connect(self.to).await {
             bail!("{}", error.kind());
         }

@@ -10,7 +10,7 @@ use vaultquake_model::{
 
 /// One occurrence of a finding.
 #[derive(Clone)]
-pub(super) struct Sighting {
+pub(super) struct NightObservation {
     pub summary: String,
     pub folder: Option<String>,
     /// The more, the worse. An outage without a size has not ended.
@@ -20,7 +20,7 @@ pub(super) struct Sighting {
     pub parts: BTreeSet<String>,
 }
 
-impl Sighting {
+impl NightObservation {
     pub fn without_size(summary: String, folder: Option<String>) -> Self {
         Self { summary, folder, size: None, unit: Unit::Count, parts: BTreeSet::new() }
     }
@@ -67,16 +67,17 @@ impl ItemRuns<'_> {
         }
     }
 
-    pub fn sightings(&self, run: &NightRun) -> BTreeMap<FindingKey, Sighting> {
-        let sighting = |summary: &str| Sighting::without_size(summary.into(), run.listed.folder.clone());
+    pub fn sightings(&self, run: &NightRun) -> BTreeMap<FindingKey, NightObservation> {
+        let sighting =
+            |summary: &str| NightObservation::without_size(summary.into(), run.listed.folder.clone());
         let of_whole_run = |kind| (self.key(kind, FindingKey::WHOLE_RUN), sighting(&run.listed.said));
         let Some(result) = run.measured.as_ref().map(|measured| &measured.result) else {
             return [of_whole_run(FindingKind::Error)].into();
         };
         // The sentence is only shown.
         let reason = |id: &str| {
-            let own = result.reasons.iter().find(|reason| reason.starts_with(&format!("{id} ")));
-            own.unwrap_or(&run.listed.said)
+            let reason_of_row = result.reasons.iter().find(|reason| reason.starts_with(&format!("{id} ")));
+            reason_of_row.unwrap_or(&run.listed.said)
         };
         let mut all = BTreeMap::new();
         for row in result.objectives.iter().filter(|row| row.gating && row.verdict == Verdict::Fail) {
@@ -103,7 +104,7 @@ impl ItemRuns<'_> {
     }
 
     /// One sighting for each code and subject. Its size is their count.
-    fn violations(&self, row: &InvariantRow, run: &NightRun) -> BTreeMap<FindingKey, Sighting> {
+    fn violations(&self, row: &InvariantRow, run: &NightRun) -> BTreeMap<FindingKey, NightObservation> {
         // Those that were cut from the list may be of any code.
         let unlisted = row.metrics.as_ref().map_or(0, |metrics| metrics.unlisted_violations) as f64;
         let mut all = BTreeMap::new();
@@ -121,7 +122,7 @@ impl ItemRuns<'_> {
                 ..self.key(kind, &row.id)
             };
             let sighting = all.entry(key).or_insert_with(|| {
-                Sighting::without_size(
+                NightObservation::without_size(
                     format!("{}: {}", row.id, violation.summary),
                     run.listed.folder.clone(),
                 )

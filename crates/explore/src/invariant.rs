@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Law {
+pub enum Invariant {
     Responds,
     Ends,
     Survives,
@@ -18,7 +18,7 @@ pub enum Law {
     Spelling,
 }
 
-impl Law {
+impl Invariant {
     pub const ALL: [Self; 11] = [
         Self::Responds,
         Self::Ends,

@@ -1,12 +1,12 @@
 //! A standby responds as the leader does, once it has applied the leader's log and has had time to act on it.
 
 use crate::case::Case;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Operation, Role, StepId};
 use crate::session::{Exchange, SETTLE, Session, WRAP};
 use crate::vocabulary::VOCABULARY;
 
-const LAW: Law = Law::NodesAgree;
+const INVARIANT: Invariant = Invariant::NodesAgree;
 const REDIRECT: u16 = 307;
 
 /// Steps after which a standby can be wrong about everything. That is then one finding.
@@ -27,7 +27,7 @@ fn family(operation: &Operation) -> String {
 
 fn refusal_case(operation: &Operation, refused_by: Role) -> Case {
     let verb = if refused_by == Role::Leader { "accepts" } else { "refuses" };
-    Case::new(LAW, format!("a standby {verb} {operation}"))
+    Case::new(INVARIANT, format!("a standby {verb} {operation}"))
 }
 
 /// Once a standby has gone its own way, further differences in that family would only be consequences.
@@ -61,20 +61,20 @@ fn agrees(
 ) -> Option<bool> {
     let at_standby = read.request.to(Role::Standby);
     let standby = session.send(at_standby.clone())?;
-    session.tally.checked(LAW);
-    if standby.response.status() == REDIRECT || session.differences(LAW, read, &standby).is_empty() {
+    session.tally.checked(INVARIANT);
+    if standby.response.status() == REDIRECT || session.differences(INVARIANT, read, &standby).is_empty() {
         return Some(true);
     }
     let pause = *pause.get_or_insert_with(|| session.wait(2 * SETTLE));
     let leader = session.read_again(read)?;
     let standby = session.send(at_standby)?;
-    let Some(keys) = session.differences(LAW, &leader, &standby).into_iter().next() else {
+    let Some(keys) = session.differences(INVARIANT, &leader, &standby).into_iter().next() else {
         return Some(true);
     };
     let family = family(&read.request.operation);
     let case = match upheaval {
-        Some(Upheaval { name, steps }) => Case::new(LAW, format!("after {name}")).given(steps),
-        None => Case::new(LAW, &family),
+        Some(Upheaval { name, steps }) => Case::new(INVARIANT, format!("after {name}")).given(steps),
+        None => Case::new(INVARIANT, &family),
     };
     session.diverged.insert(family);
     session.suspect(case.given(&[pause]).when(standby.differs_from(&leader, &keys)));
@@ -84,7 +84,9 @@ fn agrees(
 /// What one node refuses, the other refuses too. Returns the other's response if it does not.
 pub fn check_refusal(session: &mut Session, refused: &Exchange) -> Option<Exchange> {
     let request = &refused.request;
-    if !trusts_standby(session, &request.operation) || VOCABULARY.excepts(LAW, &request.operation, "status") {
+    if !trusts_standby(session, &request.operation)
+        || VOCABULARY.excepts(INVARIANT, &request.operation, "status")
+    {
         return None;
     }
     // The first refusal may itself have changed what a second attempt finds.
@@ -93,12 +95,12 @@ pub fn check_refusal(session: &mut Session, refused: &Exchange) -> Option<Exchan
         return Some(again);
     }
     let other = if request.node == Role::Leader { Role::Standby } else { Role::Leader };
-    session.tally.checked(LAW);
+    session.tally.checked(INVARIANT);
     let accepted = session.send(request.to(other)).filter(|other| other.response.is_success())?;
     let is_wrapped_by_choice = request.wrap_seconds.is_some() && request.operation.path != WRAP;
     let case = if is_wrapped_by_choice && request.node == Role::Standby && again.response.is_internal_error()
     {
-        Case::new(LAW, "a standby cannot wrap a response")
+        Case::new(INVARIANT, "a standby cannot wrap a response")
     } else {
         session.diverged.insert(family(&request.operation));
         refusal_case(&request.operation, request.node)

@@ -1,7 +1,7 @@
 //! What is refused is also refused when a value is written in another way that means the same.
 
 use crate::case::Case;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::Argument;
 use crate::session::{Exchange, Session};
 use crate::vocabulary::VOCABULARY;
@@ -19,7 +19,7 @@ pub fn check(session: &mut Session, refused: &Exchange, case: Case, is_due: bool
             _ => continue,
         };
         let case = Case {
-            law: Law::Spelling,
+            invariant: Invariant::Spelling,
             subject: format!("{} {name} {spelling}", request.operation),
             ..case.clone()
         };
@@ -29,7 +29,7 @@ pub fn check(session: &mut Session, refused: &Exchange, case: Case, is_due: bool
         // The first refusal may itself have changed what a second attempt finds.
         let again = session.send(request.clone()).filter(|again| again.response.is_refusal())?;
         let other = session.send(request.clone().with(name, respelt))?;
-        session.tally.checked(Law::Spelling);
+        session.tally.checked(Invariant::Spelling);
         if other.response.is_success() && *other.response.at(&["data", "valid"]) != false {
             session.suspect(case.given(&[again.id, other.id]).keeping(request.arguments.keys()));
             break;

@@ -6,13 +6,14 @@ use std::fmt;
 use std::path::PathBuf;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
-pub struct Place {
+#[serde(rename = "Place")]
+pub struct SourceLocation {
     pub file: PathBuf,
     /// Counted from 1. It is 0 if `file` is the name of a command-line option.
     pub line: usize,
 }
 
-impl fmt::Display for Place {
+impl fmt::Display for SourceLocation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.line {
             0 => self.file.display().fmt(f),
@@ -22,7 +23,7 @@ impl fmt::Display for Place {
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub struct Placed<T> {
+pub struct Located<T> {
     pub value: T,
-    pub place: Place,
+    pub location: SourceLocation,
 }

@@ -2,19 +2,19 @@
 
 use crate::case::{Case, Condition};
 use crate::generator::SHORT_TTL_SECONDS;
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Method, Operation, Reference, Request, Role, StepId};
 use crate::session::{Exchange, SETTLE, Session};
 use std::time::Duration;
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum CredentialKind {
     Token,
     SecretId,
     WrappingToken,
 }
 
-impl Kind {
+impl CredentialKind {
     /// Where a response has the credential, its lifetime and its number of uses.
     fn fields(self) -> (&'static str, [&'static str; 3]) {
         match self {
@@ -24,7 +24,7 @@ impl Kind {
         }
     }
 
-    fn words(self) -> &'static str {
+    fn description(self) -> &'static str {
         match self {
             Self::Token => "a token",
             Self::SecretId => "a secret id",
@@ -34,7 +34,7 @@ impl Kind {
 }
 
 pub struct Credential {
-    kind: Kind,
+    kind: CredentialKind,
     origin: Exchange,
     secret: Reference,
     lifetime: Reference,
@@ -50,12 +50,14 @@ impl Credential {
         if is_chosen || ["renew", "custom-"].iter().any(|word| origin.request.operation.path.contains(word)) {
             return None;
         }
-        [Kind::Token, Kind::SecretId, Kind::WrappingToken].into_iter().find_map(|kind| {
-            let (part, names) = kind.fields();
-            let [secret, lifetime, uses] = names.map(|name| origin.id.at(&[part, name]));
-            origin.response.at(&secret.keys).as_str().filter(|secret| !secret.is_empty())?;
-            Some(Self { kind, origin: origin.clone(), secret, lifetime, uses })
-        })
+        [CredentialKind::Token, CredentialKind::SecretId, CredentialKind::WrappingToken].into_iter().find_map(
+            |kind| {
+                let (part, names) = kind.fields();
+                let [secret, lifetime, uses] = names.map(|name| origin.id.at(&[part, name]));
+                origin.response.at(&secret.keys).as_str().filter(|secret| !secret.is_empty())?;
+                Some(Self { kind, origin: origin.clone(), secret, lifetime, uses })
+            },
+        )
     }
 
     fn number(&self, reference: &Reference) -> u64 {
@@ -66,11 +68,13 @@ impl Credential {
     fn usage(&self, session: &mut Session) -> Option<(Request, Vec<StepId>)> {
         let secret = self.secret.clone();
         let request = match self.kind {
-            Kind::Token => {
+            CredentialKind::Token => {
                 Request { token: Some(secret), ..Request::new(Method::Get, "auth/token/lookup-self") }
             }
-            Kind::WrappingToken => Request::new(Method::Post, "sys/wrapping/unwrap").with("token", secret),
-            Kind::SecretId => {
+            CredentialKind::WrappingToken => {
+                Request::new(Method::Post, "sys/wrapping/unwrap").with("token", secret)
+            }
+            CredentialKind::SecretId => {
                 let role_id = Operation::new(Method::Get, "auth/approle/role/{role_name}/role-id");
                 let role = session.send(self.origin.request.redirected(&role_id)?)?;
                 let login = Request::new(Method::Post, "auth/approle/login")
@@ -88,13 +92,13 @@ impl Credential {
     }
 
     fn case(&self, end: &str) -> Case {
-        Case::new(Law::Ends, format!("{} works after {end}", self.kind.words()))
+        Case::new(Invariant::Ends, format!("{} works after {end}", self.kind.description()))
     }
 
     /// Uses the credential `allowed` times and then once more, on the nodes in turn.
     fn must_end(&self, session: &mut Session, mut case: Case, allowed: u64) -> Option<()> {
         let (usage, controls) = self.usage(session)?;
-        session.tally.checked(Law::Ends);
+        session.tally.checked(Invariant::Ends);
         let mut last = self.origin.id;
         for turn in 0..=allowed {
             let node = if turn % 2 == 0 && session.player.cluster.has_standby() {
@@ -110,7 +114,7 @@ impl Credential {
     }
 
     pub fn check_uses(&self, session: &mut Session) {
-        let allowed = if self.kind == Kind::WrappingToken { 1 } else { self.number(&self.uses) };
+        let allowed = if self.kind == CredentialKind::WrappingToken { 1 } else { self.number(&self.uses) };
         if (1..=2).contains(&allowed) {
             let case = self
                 .case("its last use")
@@ -127,9 +131,9 @@ impl Credential {
         };
         let names = |step| named.is_some_and(|reference| reference.step == step);
         let is_revocation = match self.kind {
-            Kind::Token => operation.path.starts_with("auth/token/revoke"),
-            Kind::WrappingToken => operation.path == "sys/wrapping/rewrap",
-            Kind::SecretId => {
+            CredentialKind::Token => operation.path.starts_with("auth/token/revoke"),
+            CredentialKind::WrappingToken => operation.path == "sys/wrapping/rewrap",
+            CredentialKind::SecretId => {
                 operation.path.ends_with("/destroy")
                     && arguments.get("role_name") == self.origin.request.arguments.get("role_name")
             }

@@ -4,7 +4,7 @@ use super::writes::seconds;
 use super::{batches, spelling};
 use crate::case::{Case, Relation};
 use crate::generator::{constant, fill};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Argument, Method, Request};
 use crate::session::{Exchange, Session};
 use crate::vocabulary::{Effect, Expectation, VOCABULARY};
@@ -70,7 +70,11 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
         exchanges.push(session.send(request)?);
     }
     let probe = exchanges.last()?;
-    let law = if cause.request.operation.method == Method::Delete { Law::Ends } else { Law::TakesEffect };
+    let law = if cause.request.operation.method == Method::Delete {
+        Invariant::Ends
+    } else {
+        Invariant::TakesEffect
+    };
     session.tally.checked(law);
     let about = effect
         .about
@@ -79,10 +83,10 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
         .next()
         .map_or(String::new(), |about| format!(" {about}"));
     let subject = format!("{}{about}, then {}", cause.request.operation, probe.request.operation);
-    let own = effect.then.iter().flat_map(|(_, arguments)| arguments.keys());
+    let argument_names = effect.then.iter().flat_map(|(_, arguments)| arguments.keys());
     let mut case = Case::new(law, subject)
         .given(&exchanges.iter().map(|exchange| exchange.id).collect::<Vec<_>>())
-        .keeping(effect.with.keys().chain(own).chain(&taken));
+        .keeping(effect.with.keys().chain(argument_names).chain(&taken));
     if matches!(effect.expect, Expectation::Refusal) && probe.response.is_refusal() {
         return spelling::check(session, probe, case, true);
     }

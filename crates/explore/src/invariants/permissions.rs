@@ -1,7 +1,7 @@
 //! A token can do only what its policies allow.
 
 use crate::case::{Case, Relation};
-use crate::law::Law;
+use crate::invariant::Invariant;
 use crate::request::{Method, Request};
 use crate::session::{Exchange, Session};
 use crate::vocabulary::VOCABULARY;
@@ -11,7 +11,7 @@ use serde_json::json;
 pub fn capabilities(session: &mut Session, request: &Request) -> Option<Exchange> {
     let token = request.token.clone()?;
     let is_public = session.description.0.get(&request.operation)?.is_unauthenticated;
-    if is_public || VOCABULARY.excepts(Law::TakesEffect, &request.operation, "capabilities") {
+    if is_public || VOCABULARY.excepts(Invariant::TakesEffect, &request.operation, "capabilities") {
         return None;
     }
     let (path, _) = request.redirected(&request.operation)?.resolve(&|_| None, str::to_owned)?;
@@ -29,7 +29,7 @@ pub fn check_permission(session: &mut Session, capabilities: &Exchange, exchange
     if !capabilities.response.is_success() {
         return;
     }
-    session.tally.checked(Law::TakesEffect);
+    session.tally.checked(Invariant::TakesEffect);
     let sufficient: &[&str] = match exchange.request.operation.method {
         Method::Post => &["root", "create", "update"],
         Method::Patch => &["root", "patch"],
@@ -37,7 +37,7 @@ pub fn check_permission(session: &mut Session, capabilities: &Exchange, exchange
         _ => &["root", "read"],
     };
     let mut case =
-        Case::new(Law::TakesEffect, format!("{} without the capability", exchange.request.operation));
+        Case::new(Invariant::TakesEffect, format!("{} without the capability", exchange.request.operation));
     for capability in sufficient {
         case = case.when(Relation::Lacks.of(capabilities.id.at(&["data", "capabilities"]), *capability));
     }
@@ -64,7 +64,8 @@ pub fn check_other_names(session: &mut Session, read: &Exchange) -> Option<()> {
         .send(read.request.clone().with(parameter, "absent"))
         .filter(|absent| absent.response.is_refusal())?;
     for (spelling, other) in [("in capitals", name.to_uppercase()), ("with a slash", format!("{name}/"))] {
-        let case = Case::new(Law::Spelling, format!("{folder}{{{parameter}}} {spelling} escapes a deny"));
+        let case =
+            Case::new(Invariant::Spelling, format!("{folder}{{{parameter}}} {spelling} escapes a deny"));
         let other = session.send(read.request.clone().with(parameter, other.as_str()))?;
         if !session.is_new(&case) || !other.response.differences(&read.response).is_empty() {
             continue;
@@ -85,7 +86,7 @@ pub fn check_other_names(session: &mut Session, read: &Exchange) -> Option<()> {
         };
         let denied = session.send(as_holder(read)).filter(|denied| denied.response.status() == 403)?;
         let escaped = session.send(as_holder(&other))?;
-        session.tally.checked(Law::Spelling);
+        session.tally.checked(Invariant::Spelling);
         if escaped.response.is_success() {
             let case = case.given(&[absent.id, policy.id, holder.id, denied.id, escaped.id]);
             let kept = policy.request.arguments.keys().chain(holder.request.arguments.keys());
