@@ -445,3 +445,32 @@ fn panic_message(line: &str) -> Option<&str> {
         .or(line.strip_prefix("panic: "))
         .or(line.strip_prefix("fatal error: "))
 }
+
+#[cfg(test)]
+impl Cluster {
+    /// Servers that a test runs. An idle process stands for each, so that it counts as running.
+    pub fn of_endpoints(endpoints: Vec<Endpoint>) -> Result<Self> {
+        let mut nodes = Vec::new();
+        for endpoint in endpoints {
+            let mut idle = Command::new("sleep");
+            idle.arg("600");
+            let process = Some(ChildProcess::spawn(idle, Signal::KILL)?);
+            nodes.push(Node {
+                folder: PathBuf::new(),
+                port: 0,
+                client: Client::new(&endpoint)?,
+                endpoint,
+                process,
+            });
+        }
+        Ok(Self {
+            deadline: Instant::now() + Duration::from_secs(600),
+            runtime: Builder::new_current_thread().enable_all().build()?,
+            program: PathBuf::new(),
+            nodes,
+            keys: Keys { root_token: "root".into(), ..Keys::default() },
+            leader: 0,
+            snapshot: Vec::new(),
+        })
+    }
+}

@@ -13,4 +13,6 @@ pub mod nodes;
 pub mod permissions;
 pub mod quotas;
 pub mod spelling;
+#[cfg(test)]
+mod tests;
 pub mod writes;

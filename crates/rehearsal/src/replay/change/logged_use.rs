@@ -311,6 +311,17 @@ fn sum<'u>(uses: impl Iterator<Item = (&'u Use, u64)>) -> Users {
 }
 
 #[cfg(test)]
+impl LoggedUse {
+    /// A log in which one client has made each of these requests once.
+    pub(super) fn of_requests(requests: Vec<Use>) -> Self {
+        let client = ClientName::Entity { name: "shop".into(), role: None };
+        let requests =
+            requests.into_iter().map(|used| Use { client: Some(client.clone()), succeeded: 1, ..used });
+        Self { requests: requests.collect(), observations: Observations::default(), salts: Vec::new() }
+    }
+}
+
+#[cfg(test)]
 mod tests {
     use super::*;
     use serde_json::json;

@@ -10,6 +10,8 @@ mod causes;
 mod evidence;
 mod grants;
 mod impacts;
+#[cfg(test)]
+mod impacts_tests;
 mod logged_use;
 mod losses;
 mod object;
