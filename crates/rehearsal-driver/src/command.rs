@@ -4,6 +4,7 @@ use super::restore::{self, plan_drill, report_broken};
 use super::sandbox_launcher::{CheckedSnapshot, install};
 use super::storage_migration;
 use super::upgrade_setup::{Upgrade, planned};
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use vaultquake_cluster::machine::process_clock;
 use vaultquake_driver::accept_file::AcceptFile;
@@ -11,12 +12,14 @@ use vaultquake_driver::cluster_description::ClusterDescription;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::load_scenarios::LoadedScenario;
-use vaultquake_driver::options::{RehearseOptions, SnapshotOptions, command_line};
+use vaultquake_driver::options::{Days, RehearsalMode, RehearseOptions, SnapshotOptions, command_line};
+use vaultquake_model::{Acceptance, AcceptedEnding};
 use vaultquake_rehearsal::calendar::listener_files;
+use vaultquake_rehearsal::old_store::OldStore;
 use vaultquake_rehearsal::preflight::{self, SAVE};
 use vaultquake_rehearsal::sandbox::{LookAhead, Rehearsal, RunPlan, Task};
 use vaultquake_scenario::describe_config;
-use vaultquake_twin::{Sources, TwinFlags};
+use vaultquake_twin::{Sources, Twin, TwinFlags};
 
 const NO_SNAPSHOT: &str = "this rehearsal needs the data of your cluster: add --snapshot FILE --keys FILE, or name both in \
                            the vaultquake.yaml of --like. Only the steps of an upgrade need none";
@@ -33,127 +36,196 @@ fn prepare_and_run(options: &RehearseOptions) -> Result<Exit, CommandError> {
         )));
     }
     let accepted = AcceptFile::from_option(options.accept.as_deref())?;
-    if let Some(folder) = &options.ready {
-        return super::ready::check(folder, &accepted.differences);
+    match options.mode() {
+        RehearsalMode::Ready(folder) => super::ready::check(folder, &accepted.differences),
+        RehearsalMode::Restore => Inputs::read(options)?.restore(),
+        RehearsalMode::Migrate => Inputs::read(options)?.migrate(),
+        RehearsalMode::Ahead(days) => Inputs::read(options)?.look_ahead(days, accepted.endings),
+        RehearsalMode::Compare => Inputs::read(options)?.compare(accepted.differences),
     }
-    let sources = Sources::read(TwinFlags {
-        like: options.like.clone(),
-        config: options.config.clone(),
-        server: options.from.clone(),
-        copy: options.copy.clone(),
-        audit_logs: options.audit_log.clone(),
-    })?;
-    let mut sources = sources.with_named_data()?;
-    if options.migrate {
-        // A migration replays no requests, also if `vaultquake.yaml` names a log.
-        sources.flags.audit_logs.clear();
+}
+
+/// What the options name, before a snapshot has been opened.
+struct Inputs<'o> {
+    options: &'o RehearseOptions,
+    sources: Sources,
+    audit_logs: Vec<PathBuf>,
+    seed: u64,
+    /// The command that repeats this rehearsal.
+    command: String,
+}
+
+/// A snapshot that the keys can open, and the run on its copy.
+struct Planned {
+    snapshot: CheckedSnapshot,
+    twin: Arc<Twin>,
+    run: RunPlan,
+    is_upgrade: bool,
+}
+
+impl Planned {
+    fn run_in_sandbox(self, out: &Path, task: Task) -> Result<Exit, CommandError> {
+        let (exit, _folder) = self.snapshot.run_in_sandbox(out, self.run, task)?;
+        Ok(exit)
     }
-    let audit_logs = preflight::audit_logs(&sources.flags.audit_logs).map_err(usage)?;
-    let has_commands = options.change.is_some() || !options.check.is_empty();
-    let folder_of_commands = has_commands.then(std::env::current_dir).transpose();
-    let folder_of_commands =
-        folder_of_commands.map_err(|error| usage(format!("cannot find the current folder: {error}")))?;
-    let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
-    let command =
-        command_line::for_shell("rehearse", &RehearseOptions { seed: Some(seed), ..options.clone() });
-    let rehearsal = Rehearsal {
-        cluster: None,
-        obstacles: Vec::new(),
-        change: options.change.clone(),
-        gate: options.gate(),
-        checks: options.check.clone(),
-        folder_of_commands,
-        audit_logs: audit_logs.clone(),
-        accepted: accepted.differences,
-        hide_paths: options.hide_paths,
-        keeps_copy: options.keep,
-        out: options.out.clone(),
-    };
-    let Some(files) = sources.flags.copy.files() else {
-        let needs_data =
-            options.migrate || has_commands || !audit_logs.is_empty() || options.to_plugins.is_some();
-        let to = options.to.as_ref().filter(|_| !needs_data).ok_or_else(|| usage(NO_SNAPSHOT))?;
-        return super::without_snapshot::rehearse(options, &sources, to, rehearsal, (seed, command));
-    };
-    let drill = if options.restore {
-        Some(plan_drill(options, &files, sources.rto_and_rpo(), &audit_logs)?)
-    } else {
-        None
-    };
-    let snapshot = match &drill {
-        Some(drill) if drill.backups.contents().is_none() => {
-            let server = sources.describe(None, None)?.spec.server.or(options.from.clone());
-            return report_broken(options, &server.unwrap_or_default(), drill, seed);
+}
+
+impl<'o> Inputs<'o> {
+    fn read(options: &'o RehearseOptions) -> Result<Self, CommandError> {
+        let sources = Sources::read(TwinFlags {
+            like: options.like.clone(),
+            config: options.config.clone(),
+            server: options.from.clone(),
+            copy: options.copy.clone(),
+            audit_logs: options.audit_log.clone(),
+        })?;
+        let mut sources = sources.with_named_data()?;
+        if options.migrate {
+            // A migration replays no requests, also if `vaultquake.yaml` names a log.
+            sources.flags.audit_logs.clear();
         }
-        Some(drill) => drill.backups.newest.path.clone(),
-        None => files.snapshot.clone(),
-    };
-    let store =
-        if options.migrate { Some(storage_migration::read_store(options, &files.snapshot)?) } else { None };
-    let old_storage = store.as_ref().map(|store| store.kind);
-    let opened = CheckedSnapshot::check(&SnapshotOptions { snapshot, ..files }, store, &options.out)?;
-    let twin = sources.describe(Some(&opened.seen), None)?;
-    let (from, from_notes) =
-        opened.runs_now(twin.spec.server.as_deref().unwrap_or_default(), options.allow_unpinned)?;
-    let (to, to_notes) = match &options.to {
-        Some(to) => install(to, options.allow_unpinned, &opened.terminal)?,
-        None => (from.clone(), Vec::new()),
-    };
-    let is_upgrade = from.server != to.server && !options.migrate;
-    if !is_upgrade && (options.to_plugins.is_some() || !options.to_files.is_empty()) {
-        return Err(usage(
-            "--to-files and --to-plugins need an upgrade; `assess --against` tries new files alone",
-        ));
+        let audit_logs = preflight::audit_logs(&sources.flags.audit_logs).map_err(usage)?;
+        let seed = options.seed.unwrap_or_else(|| rand::random_range(1..1_000_000));
+        let command =
+            command_line::for_shell("rehearse", &RehearseOptions { seed: Some(seed), ..options.clone() });
+        Ok(Self { options, sources, audit_logs, seed, command })
     }
-    let twin = Arc::new(if is_upgrade { twin.with_all_voters_alive() } else { twin.without_surroundings() });
-    let LoadedScenario { mut scenario, known_findings, .. } =
-        planned(&from, &to, Some(opened.seen.bytes), &twin)?;
-    if !is_upgrade {
-        // No load runs, so no limit counts.
-        scenario.expect.clear();
-        scenario.deployment.provenance = twin.provenance(&scenario, &from.server);
-        describe_config(&scenario).iter().for_each(|line| opened.terminal.line(line));
+
+    fn snapshot_files(&self) -> Result<SnapshotOptions, CommandError> {
+        self.sources.flags.copy.files().ok_or_else(|| usage(NO_SNAPSHOT))
     }
-    if from.server == to.server {
-        scenario.name = if options.change.is_some() { "change" } else { "same-version" }.to_owned();
+
+    fn restore(self) -> Result<Exit, CommandError> {
+        let options = self.options;
+        let files = self.snapshot_files()?;
+        let drill = plan_drill(options, &files, self.sources.rto_and_rpo(), &self.audit_logs)?;
+        if drill.backups.contents().is_none() {
+            let server = self.sources.describe(None, None)?.spec.server.or(options.from.clone());
+            return report_broken(options, &server.unwrap_or_default(), &drill, self.seed);
+        }
+        let newest = SnapshotOptions { snapshot: drill.backups.newest.path.clone(), ..files };
+        let mut planned = self.plan(&newest, None)?;
+        planned.run.scenario.name = restore::NAME.to_owned();
+        planned.run_in_sandbox(&options.out, Task::Restore(Box::new(drill)))
     }
-    if let Some(kind) = old_storage {
-        let run = RunPlan { to: Some(to), seed, ..RunPlan::new(from, scenario) };
-        return storage_migration::launch(options, kind, opened, run);
+
+    fn migrate(self) -> Result<Exit, CommandError> {
+        let files = self.snapshot_files()?;
+        let store = storage_migration::read_store(self.options, &files.snapshot)?;
+        let kind = store.kind;
+        let Planned { snapshot, run, .. } = self.plan(&files, Some(store))?;
+        let run = RunPlan { to: run.to, seed: run.seed, ..RunPlan::new(run.from, run.scenario) };
+        storage_migration::launch(self.options, kind, snapshot, run)
     }
-    let task = if let Some(drill) = drill {
-        scenario.name = restore::NAME.to_owned();
-        Task::Restore(Box::new(drill))
-    } else if let Some(days) = options.ahead {
-        scenario.name = "calendar".to_owned();
-        let config = twin.spec.config.as_ref();
-        Task::Calendar(Box::new(LookAhead {
+
+    fn look_ahead(self, days: Days, accepted: Vec<AcceptedEnding>) -> Result<Exit, CommandError> {
+        let options = self.options;
+        let mut planned = self.plan(&self.snapshot_files()?, None)?;
+        planned.run.scenario.name = "calendar".to_owned();
+        let listeners = match &planned.twin.spec.config {
+            Some(config) if !config.paths.is_empty() => Some(listener_files(&config.paths).map_err(usage)?),
+            _ => None,
+        };
+        let look_ahead = LookAhead {
             until: jiff::Timestamp::now() + jiff::SignedDuration::from_hours(24 * i64::from(days.0)),
-            audit_logs,
-            listeners: config
-                .filter(|config| !config.paths.is_empty())
-                .map(|config| listener_files(&config.paths))
-                .transpose()
-                .map_err(usage)?,
+            audit_logs: self.audit_logs,
+            listeners,
             fixed_clock: process_clock::unsupported(),
-            accepted: accepted.endings,
+            accepted,
             keeps_copy: options.keep,
             out: options.out.clone(),
-        }))
-    } else {
-        Task::Rehearse(rehearsal.into())
-    };
-    let overrides = [from_notes, to_notes].concat();
-    let run =
-        RunPlan { to: Some(to), known_findings, seed, overrides, command, ..RunPlan::new(from, scenario) };
-    match task {
-        Task::Rehearse(rehearsal) if is_upgrade => {
-            let launch = |run, rehearsal: Rehearsal| {
-                opened.run_in_sandbox(&options.out, run, Task::Rehearse(rehearsal.into()))
-            };
-            Upgrade { options, sources: &sources, twin: &twin, terminal: &opened.terminal }
-                .rehearse(run, *rehearsal, launch)
-        }
-        task => opened.run_in_sandbox(&options.out, run, task).map(|(exit, _)| exit),
+        };
+        planned.run_in_sandbox(&options.out, Task::Calendar(Box::new(look_ahead)))
     }
+
+    fn compare(self, accepted: Vec<Acceptance>) -> Result<Exit, CommandError> {
+        let options = self.options;
+        let has_commands = options.change.is_some() || !options.check.is_empty();
+        let folder_of_commands = if has_commands { Some(current_folder()?) } else { None };
+        let rehearsal = Rehearsal {
+            cluster: None,
+            obstacles: Vec::new(),
+            change: options.change.clone(),
+            gate: options.gate(),
+            checks: options.check.clone(),
+            folder_of_commands,
+            audit_logs: self.audit_logs.clone(),
+            accepted,
+            hide_paths: options.hide_paths,
+            keeps_copy: options.keep,
+            out: options.out.clone(),
+        };
+        let needs_data = has_commands || !self.audit_logs.is_empty() || options.to_plugins.is_some();
+        if !needs_data
+            && self.sources.flags.copy.files().is_none()
+            && let Some(to) = &options.to
+        {
+            return super::without_snapshot::rehearse(
+                options,
+                &self.sources,
+                to,
+                rehearsal,
+                (self.seed, self.command),
+            );
+        }
+
+        let planned = self.plan(&self.snapshot_files()?, None)?;
+        if !planned.is_upgrade {
+            return planned.run_in_sandbox(&options.out, Task::Rehearse(rehearsal.into()));
+        }
+        let Planned { snapshot, twin, run, .. } = planned;
+        let launch = |run, rehearsal: Rehearsal| {
+            snapshot.run_in_sandbox(&options.out, run, Task::Rehearse(rehearsal.into()))
+        };
+        let upgrade = Upgrade { options, sources: &self.sources, twin: &twin, terminal: &snapshot.terminal };
+        upgrade.rehearse(run, rehearsal, launch)
+    }
+
+    /// Checks the snapshot, and finds the servers. `store` is what a migration has in place of a snapshot.
+    fn plan(&self, files: &SnapshotOptions, store: Option<OldStore>) -> Result<Planned, CommandError> {
+        let options = self.options;
+        let snapshot = CheckedSnapshot::check(files, store, &options.out)?;
+        let twin = self.sources.describe(Some(&snapshot.seen), None)?;
+        let (from, from_notes) =
+            snapshot.runs_now(twin.spec.server.as_deref().unwrap_or_default(), options.allow_unpinned)?;
+        let (to, to_notes) = match &options.to {
+            Some(to) => install(to, options.allow_unpinned, &snapshot.terminal)?,
+            None => (from.clone(), Vec::new()),
+        };
+        let is_upgrade = from.server != to.server && !options.migrate;
+        if !is_upgrade && (options.to_plugins.is_some() || !options.to_files.is_empty()) {
+            return Err(usage(
+                "--to-files and --to-plugins need an upgrade; `assess --against` tries new files alone",
+            ));
+        }
+
+        let twin =
+            Arc::new(if is_upgrade { twin.with_all_voters_alive() } else { twin.without_surroundings() });
+        let LoadedScenario { mut scenario, known_findings, .. } =
+            planned(&from, &to, Some(snapshot.seen.bytes), &twin)?;
+        if !is_upgrade {
+            // No load runs, so no limit counts.
+            scenario.expect.clear();
+            scenario.deployment.provenance = twin.provenance(&scenario, &from.server);
+            for line in describe_config(&scenario) {
+                snapshot.terminal.line(&line);
+            }
+        }
+        if from.server == to.server {
+            scenario.name = if options.change.is_some() { "change" } else { "same-version" }.to_owned();
+        }
+        let run = RunPlan {
+            to: Some(to),
+            known_findings,
+            seed: self.seed,
+            overrides: [from_notes, to_notes].concat(),
+            command: self.command.clone(),
+            ..RunPlan::new(from, scenario)
+        };
+        Ok(Planned { snapshot, twin, run, is_upgrade })
+    }
+}
+
+fn current_folder() -> Result<PathBuf, CommandError> {
+    std::env::current_dir().map_err(|error| usage(format!("cannot find the current folder: {error}")))
 }

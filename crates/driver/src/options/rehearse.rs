@@ -5,7 +5,7 @@ use super::{LikeOptions, path_parser};
 use clap::builder::NonEmptyStringValueParser;
 use clap::{Args, ValueEnum};
 use serde::Serialize;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::str::FromStr;
 use vaultquake_model::{Gate, QuantityError, Span};
 
@@ -185,7 +185,33 @@ pub enum ChangeList {
     Undecided,
 }
 
+/// What `rehearse` does. Its flags exclude each other.
+#[derive(Clone, Copy)]
+pub enum RehearsalMode<'o> {
+    /// Checks whether the cluster is still as the plan in this folder expects it.
+    Ready(&'o Path),
+    Restore,
+    Migrate,
+    Ahead(Days),
+    /// Compares the cluster before and after an upgrade or a change, or with itself.
+    Compare,
+}
+
 impl RehearseOptions {
+    pub fn mode(&self) -> RehearsalMode<'_> {
+        if let Some(folder) = &self.ready {
+            RehearsalMode::Ready(folder)
+        } else if let Some(days) = self.ahead {
+            RehearsalMode::Ahead(days)
+        } else if self.restore {
+            RehearsalMode::Restore
+        } else if self.migrate {
+            RehearsalMode::Migrate
+        } else {
+            RehearsalMode::Compare
+        }
+    }
+
     pub fn gate(&self) -> Gate {
         let [breaks, gains, undecided] = [ChangeList::Breaks, ChangeList::Gains, ChangeList::Undecided]
             .map(|list| self.fail_on.is_empty() || self.fail_on.contains(&list));
