@@ -1,5 +1,6 @@
 //! A connection to the database, used by the operator who watches it, or to try credentials.
 
+use futures_util::future::BoxFuture;
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio_postgres::{Client, Config, NoTls};
@@ -65,8 +66,13 @@ pub(super) async fn connect(config: &Config) -> Result<(Client, JoinHandle<()>),
     Ok((client, tokio::spawn(async move { drop(connection.await) })))
 }
 
-/// Logs in and runs a query, because only a working session can run one.
-pub(crate) async fn try_login(config: &Config) -> Login {
+/// Logs in and runs a query, because only a working session can run one. The box keeps the driver out of the
+/// crate `load`, which would take seconds to optimise it.
+pub(crate) fn try_login(config: &Config) -> BoxFuture<'_, Login> {
+    Box::pin(log_in_and_query(config))
+}
+
+async fn log_in_and_query(config: &Config) -> Login {
     let tried = tokio::time::timeout(CONNECT_WITHIN + ANSWER_WITHIN, async {
         let (client, connection) = connect(config).await?;
         let answered = client.simple_query("SELECT 1").await;
