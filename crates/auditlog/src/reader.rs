@@ -177,7 +177,10 @@ pub fn check(paths: &[PathBuf]) -> Result<Vec<PathBuf>, LogError> {
         }
         files.push(file);
     }
-    complaint.filter(|_| !has_entry).map_or(Ok(files), Err)
+    match complaint {
+        Some(complaint) if !has_entry => Err(complaint),
+        _ => Ok(files),
+    }
 }
 
 /// Links to folders are not followed, because they may form a loop.

@@ -77,7 +77,10 @@ fn disk(disk: &Value) -> Option<Disk> {
     let path = PathBuf::from(text(&disk["path"])?);
     let mib = |key: &str| Some((disk[key].as_f64()? / 1_048_576.0) as u32);
     let is_other = disk["fstype"] == "squashfs" || OTHER_DISKS.iter().any(|folder| path.starts_with(folder));
-    Some(Disk { path, used_mib: mib("used")?, free_mib: mib("free")? }).filter(|_| !is_other)
+    if is_other {
+        return None;
+    }
+    Some(Disk { path, used_mib: mib("used")?, free_mib: mib("free")? })
 }
 
 /// A prefix and the name of the host can precede the name.

@@ -168,7 +168,10 @@ impl Setting<'_> {
 
     /// A value that is there, and no template, list or block.
     pub fn text(self) -> Option<String> {
-        self.value.text().filter(|_| !self.value.is_template())
+        if self.value.is_template() {
+            return None;
+        }
+        self.value.text()
     }
 
     pub fn flag(self) -> Option<bool> {

@@ -36,7 +36,10 @@ pub fn is_bad_socket_address(text: &str) -> bool {
 /// The host of a URL with a scheme, and what follows it up to the path.
 pub fn url_host(text: &str) -> Option<(&str, &str)> {
     let authority = text.split_once("://")?.1.split(['/', '?', '#']).next()?.rsplit('@').next()?;
-    Some(authority.rsplit_once(':').filter(|_| !authority.ends_with(']')).unwrap_or((authority, "")))
+    match authority.rsplit_once(':') {
+        Some(parts) if !authority.ends_with(']') => Some(parts),
+        _ => Some((authority, "")),
+    }
 }
 
 /// Whether the parser of Go refuses it.

@@ -91,7 +91,7 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
 /// The run in the folder and its failed rows, if it can be shrunk.
 fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), CommandError> {
     let shown = folder.root().display();
-    let past = find_past_runs(folder.root()).0.pop().filter(|_| folder.run_json().is_file());
+    let past = if folder.run_json().is_file() { find_past_runs(folder.root()).0.pop() } else { None };
     let past = past.ok_or_else(|| usage(format!("{shown} is not the folder of a judged run")))?;
     let rows = shrink::failed_rows(&past.result);
     if rows.is_empty() {

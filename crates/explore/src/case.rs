@@ -172,7 +172,9 @@ impl Case {
             let is_ordinary = attempt(Order::AsWritten).is_some();
             let raced =
                 (0..RACE_ATTEMPTS).take_while(|_| !is_ordinary).find_map(|_| attempt(Order::Together));
-            raced.filter(|_| orders.repeat(3).into_iter().all(|order| attempt(order).is_none()))
+            let happens_in_an_order =
+                raced.is_some() && orders.repeat(3).into_iter().any(|order| attempt(order).is_some());
+            if happens_in_an_order { None } else { raced }
         };
         if player.breakdown.is_none() && player.cluster.has_lost_leadership() {
             bail!("the leader changed on its own");

@@ -72,7 +72,7 @@ fn keys_of(text: &str) -> Result<Vec<String>, LineError> {
 fn is_structured(text: &str) -> bool {
     let mut lines = text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with('#'));
     let names = |line: &str| {
-        let name = line.split(':').next().filter(|_| line.contains(':')).unwrap_or_default();
+        let name = line.split_once(':').map_or("", |(name, _)| name);
         NAMES.contains(&name.trim().trim_matches(['"', '\'']))
     };
     lines.clone().next().is_some_and(|line| line.starts_with(['{', '['])) || lines.any(names)

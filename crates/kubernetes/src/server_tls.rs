@@ -54,7 +54,10 @@ pub async fn trust_files(api: &KubeApi, servers: &Installation<'_>) -> Result<Ve
             Err(error) => failure = Some(error),
         }
     }
-    failure.filter(|_| found.is_empty()).map_or(Ok(found), Err)
+    match failure {
+        Some(failure) if found.is_empty() => Err(failure),
+        _ => Ok(found),
+    }
 }
 
 /// Where the server has its volumes, but for those of its data and its audit log.

@@ -228,7 +228,7 @@ fn name(promise: &PromiseRow, format: Format) -> String {
 /// Several documents can promise the same metric.
 fn unique_name(slo: &SloReport, promise: &PromiseRow, format: Format) -> String {
     let is_shared = slo.promises.iter().any(|other| other.id == promise.id && other.source != promise.source);
-    let author = promise.source.split(": ").next().filter(|_| is_shared);
+    let author = if is_shared { promise.source.split(": ").next() } else { None };
     name(promise, format) + &author.map_or(String::new(), |author| format!(" of {author}"))
 }
 

@@ -160,10 +160,8 @@ impl Ledger {
             self.issue(&mut state, token, token_from(IssuedCredential::GIVEN, ttl_s));
         }
         let (path, in_path) = split_credential(path.trim_start_matches("/v1").trim_start_matches('/'));
-        let action = path
-            .rsplit('/')
-            .next()
-            .filter(|_| BEFORE_CREDENTIALS.iter().any(|start| path.starts_with(start)));
+        let has_action = BEFORE_CREDENTIALS.iter().any(|start| path.starts_with(start));
+        let action = if has_action { path.rsplit('/').next() } else { None };
         let body: Value = action.and_then(|_| serde_json::from_slice(body).ok()).unwrap_or_default();
         let in_path = percent_encoding::percent_decode_str(in_path).decode_utf8_lossy();
         let named = body["lease_id"].as_str().or(body["token"].as_str()).unwrap_or(&in_path);

@@ -182,8 +182,8 @@ fn check(
         runs_applications: !raw.applications.is_empty(),
     };
     let has_only_loads = !features.runs_applications && !features.runs_clients;
-    let lease_ttl =
-        database::lease_ttl(checker, raw.lease_ttl.as_ref(), load.as_deref().filter(|_| has_only_loads));
+    let known_load = if has_only_loads { load.as_deref() } else { None };
+    let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), known_load);
     check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
     let expect = expect::check(checker, &raw.expect, &features);
     let own_expectations =
@@ -296,7 +296,7 @@ fn check_steps_fit(
     // If the seal is unknown, the steps cannot be checked against it.
     let seal = if knows_seal { blueprint.map(|blueprint| blueprint.seal.kind) } else { None };
     seal::fits(checker, seal, raw);
-    audit::fits(checker, blueprint.filter(|_| knows_audit), raw);
+    audit::fits(checker, if knows_audit { blueprint } else { None }, raw);
 }
 
 fn blueprint_file(checker: &ErrorCollector, text: &Text) -> Option<PathBuf> {

@@ -287,11 +287,10 @@ impl<'d> Description<'d> {
         spec.promises = objectives(&deployment.promises);
         spec.failures_per_month =
             deployment.promises.events_per_month.get(&intake::Event::LeaderLost).copied();
-        spec.autopilot = operations
-            .autopilot()
-            .filter(|_| storage.is_raft())
-            .map(|known| known.value.clone())
-            .unwrap_or_default();
+        spec.autopilot = match operations.autopilot() {
+            Some(known) if storage.is_raft() => known.value.clone(),
+            _ => Default::default(),
+        };
         spec.asynchronous_commit = storage == Storage::Postgresql
             && operations.synchronous_commit.as_ref().is_some_and(|on| !on.value);
         spec.audit = self.facts.audit.known().map(|devices| {

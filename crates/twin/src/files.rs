@@ -98,7 +98,8 @@ pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(
         (Some(name), _) => all.iter().position(|deployment| deployment.name == name).or_else(|| {
             let mut called =
                 (0..all.len()).filter(|index| all[*index].aliases.iter().any(|alias| alias == name));
-            called.next().filter(|_| called.next().is_none() && !name.is_empty())
+            let only = called.next()?;
+            if called.next().is_some() || name.is_empty() { None } else { Some(only) }
         }),
         (None, [first, second, ..]) if first.is_example == second.is_example => None,
         (None, _) => Some(0),

@@ -395,7 +395,10 @@ fn unpaged(deployment: &Deployment, forecast: &Forecast) -> Option<Risk> {
         );
     }
     let costs: Vec<_> = forecast.events.iter().filter(|cost| cost.paged == Some(Paged::Nobody)).collect();
-    let file = deployment.rules.as_ref()?.sources.first().filter(|_| !costs.is_empty())?;
+    if costs.is_empty() {
+        return None;
+    }
+    let file = deployment.rules.as_ref()?.sources.first()?;
     let what = format!(
         "{} pages nobody, even if it lasts longer than your rules wait.",
         capitalised(&subjects(&costs))

@@ -68,7 +68,8 @@ pub async fn restore(
             () = until_it_hangs(cluster, node, &stage, progress) => {}
         }
         let hung = format!("the restore hangs: {} has done nothing for {} s", node.id, IDLE_MAX.as_secs());
-        let Some(store) = cluster.store(&node.id).filter(|_| retries < RETRIES) else {
+        let store = if retries < RETRIES { cluster.store(&node.id) } else { None };
+        let Some(store) = store else {
             let reason = format!("{hung}, in each of {} attempts; its log may say why", retries + 1);
             return Err(BootstrapError::Unexpected(reason));
         };

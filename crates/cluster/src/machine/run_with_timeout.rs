@@ -60,7 +60,8 @@ pub async fn run_program(
     let reading = tokio::spawn(drain(reader, kept.clone(), keep));
     let in_time = poll_until(within, || group.0.is_over()).await;
     group.0.destroy_group();
-    let status = group.0.ended().filter(|_| in_time);
+    let ended = group.0.ended();
+    let status = if in_time { ended } else { None };
     let stop = reading.abort_handle();
     if tokio::time::timeout(DRAINED_WITHIN, reading).await.is_err() {
         stop.abort();

@@ -37,7 +37,10 @@ fn interfaces_of(text: &str) -> io::Result<Vec<String>> {
     let names = lines.map(|line| line.split_once(':').map(|(name, _)| name.trim().to_owned()));
     let names: Option<Vec<_>> = names.collect();
     let unknown = || io::Error::new(io::ErrorKind::InvalidData, format!("{LIST} has an unknown form"));
-    names.filter(|_| is_known).ok_or_else(unknown)
+    match names {
+        Some(names) if is_known => Ok(names),
+        _ => Err(unknown()),
+    }
 }
 
 #[cfg(test)]

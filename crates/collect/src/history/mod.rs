@@ -136,7 +136,11 @@ fn unscraped(record: &Record, scraped: &BTreeSet<&str>, failing: &BTreeSet<&str>
         return missing.map(|member| member.id.clone()).collect();
     }
     let lacks_one = scraped.len() < running.count();
-    failing.difference(scraped).filter(|_| lacks_one).map(|target| (*target).to_owned()).collect()
+    if lacks_one {
+        failing.difference(scraped).map(|target| (*target).to_owned()).collect()
+    } else {
+        Default::default()
+    }
 }
 
 /// A standby that keeps applying Raft's log has a leader, whether or not Prometheus sees one.

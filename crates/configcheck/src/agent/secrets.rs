@@ -119,9 +119,10 @@ fn without_text(template: &str, stanza: &Hcl) -> String {
 fn masked(line: &str) -> String {
     let is_name = |key: &str| key.chars().all(|letter| letter.is_ascii_uppercase() || letter == '_');
     let is_content = |letter: char| !letter.is_whitespace() && !"\"`/*{}[],".contains(letter);
-    let Some(start) = line.find(is_content).filter(|_| !line.strip_suffix('=').is_some_and(is_name)) else {
+    if line.strip_suffix('=').is_some_and(is_name) {
         return line.to_owned();
-    };
+    }
+    let Some(start) = line.find(is_content) else { return line.to_owned() };
     let content = line.trim_end_matches(|letter| !is_content(letter));
     let is_escaping = (content.len() - content.trim_end_matches('\\').len()) % 2 == 1;
     [&line[..start], STAND_IN, if is_escaping { "\\" } else { "" }, &line[content.len()..]].concat()

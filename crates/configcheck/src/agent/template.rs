@@ -30,7 +30,10 @@ pub struct SecretRequest {
 impl SecretRequest {
     /// The mount and the role, if it issues a certificate.
     pub fn pki_role(&self) -> Option<(&str, &str)> {
-        self.path.rsplit_once("/issue/").filter(|_| !self.path.contains("/data/"))
+        if self.path.contains("/data/") {
+            return None;
+        }
+        self.path.rsplit_once("/issue/")
     }
 }
 

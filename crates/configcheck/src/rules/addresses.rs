@@ -23,13 +23,19 @@ impl Address {
         let (scheme, rest) =
             text.split_once("://").map_or((None, &*text), |(it, rest)| (Some(it.into()), rest));
         let rest = rest.split('/').next()?;
-        let (host, port) = rest.rsplit_once(':').filter(|_| !rest.ends_with(']')).unwrap_or((rest, ""));
+        let (host, port) = match rest.rsplit_once(':') {
+            Some(parts) if !rest.ends_with(']') => parts,
+            _ => (rest, ""),
+        };
         Some(Self { scheme, host: host.trim_matches(['[', ']']).to_owned(), port: port.parse().ok() })
     }
 
     pub fn of_listener(listener: &Stanza) -> Option<Self> {
         let default = Self { scheme: None, host: "127.0.0.1".to_owned(), port: Some(8200) };
-        listener.get("address").map_or(Some(default), Self::from_setting).filter(|_| listener.is("tcp"))
+        if !listener.is("tcp") {
+            return None;
+        }
+        listener.get("address").map_or(Some(default), Self::from_setting)
     }
 
     pub fn is_loopback(&self) -> bool {

@@ -64,7 +64,7 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
     let home = named.iter().find(|known| known.servers.include(release) && is_used(known.section));
     let of_others = named.iter().find(|known| known.section == section);
     let here = options::all().filter(|known| known.section == section && known.servers.include(release));
-    let similar = nearest(setting.key, here.map(|known| known.name)).filter(|_| of_others.is_none());
+    let similar = if of_others.is_none() { nearest(setting.key, here.map(|known| known.name)) } else { None };
     let (code, what, fix) = match (home.filter(|_| !COMMON.contains(&setting.key)), similar) {
         (Some(home), _) if similar.is_none() || section == Section::Unlisted => (
             Code::Misplaced,
@@ -134,7 +134,8 @@ pub fn types(config: &Config, checked: &mut Checked) {
             continue;
         };
         // Vault looks the type of a storage up as it is written.
-        let written = stanza.labels.first().filter(|_| release.is_vault() && name.ends_with("storage"));
+        let written =
+            if release.is_vault() && name.ends_with("storage") { stanza.labels.first() } else { None };
         let kind = written.map_or(kind.as_str(), |label| *label);
         let is_plugin = name == "seal" && config.all("plugin").any(|plugin| plugin.labels == ["kms", kind]);
         let is_replaced = matches!(name, "storage" | "ha_storage")

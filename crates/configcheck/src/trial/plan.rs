@@ -137,8 +137,10 @@ fn of_stanza<'c>(config: &Config, stanza: &Stanza<'c>, is_remote_storage: bool) 
     let path = stanza.at.path;
     let add = |key: &str, value: &str| {
         let is_missing = stanza.get(key).is_none();
+        if !is_missing {
+            return None;
+        }
         append(stanza, &format!("{key} = \"{value}\""), &format!("\"{key}\": \"{value}\""))
-            .filter(|_| is_missing)
     };
     match (stanza.section, stanza.label) {
         (Section::Top, _) => {

@@ -162,7 +162,10 @@ impl TrackedFiles {
 }
 
 fn folder_of(path: &Path) -> &Path {
-    path.parent().filter(|_| path.is_file()).unwrap_or(path)
+    match path.parent() {
+        Some(parent) if path.is_file() => parent,
+        _ => path,
+    }
 }
 
 fn git(folder: &Path) -> Command {

@@ -22,7 +22,10 @@ pub fn check(session: &mut Session, single: &Exchange) -> Option<()> {
     let item = request.fields().map(|(name, argument)| (name.clone(), argument.clone())).collect();
     let batch = session.send(request.clone().with(BATCH, Argument::List(vec![Argument::Map(item)])))?;
     let result = |name: &str| batch.id.at(&["data", "batch_results", "0", name]);
-    batch.response.at(&["data", "batch_results"]).as_array().filter(|_| batch.response.is_success())?;
+    if !batch.response.is_success() {
+        return None;
+    }
+    batch.response.at(&["data", "batch_results"]).as_array()?;
     session.tally.checked(Invariant::TakesEffect);
     for name in single.response.at(&["data"]).as_object()?.keys() {
         let case = Case::new(Invariant::TakesEffect, format!("{} {name} in a batch", request.operation));

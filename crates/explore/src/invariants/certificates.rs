@@ -28,11 +28,10 @@ pub fn check(session: &mut Session, write: &Exchange) -> Option<()> {
     } else {
         write.clone()
     };
-    issued
-        .response
-        .at(&["certificate"])
-        .as_object()
-        .filter(|_| issued.request.operation.method == Method::Post)?;
+    if issued.request.operation.method != Method::Post {
+        return None;
+    }
+    issued.response.at(&["certificate"]).as_object()?;
     session.tally.checked(INVARIANT);
     let part = |name| issued.id.at(&["certificate", name]);
     let family = |what: &str| Case::new(INVARIANT, format!("a certificate {what}")).given(&[write.id]);

@@ -53,10 +53,10 @@ pub fn check_permission(session: &mut Session, capabilities: &Exchange, exchange
 /// name too.
 pub fn check_other_names(session: &mut Session, read: &Exchange) -> Option<()> {
     let Request { operation, arguments, .. } = &read.request;
-    let parameter = operation
-        .parameters()
-        .next()
-        .filter(|_| operation.method == Method::Get && read.response.status() == 200)?;
+    if operation.method != Method::Get || read.response.status() != 200 {
+        return None;
+    }
+    let parameter = operation.parameters().next()?;
     let name = arguments[parameter].resolve(&|_| None)?.as_str()?.to_owned();
     let (path, _) = read.request.redirected(operation)?.resolve(&|_| None, str::to_owned)?;
     let folder = &operation.path[..operation.path.find('{')?];

@@ -98,7 +98,8 @@ pub(super) fn rewrite(
         }
         lines.push(kept(&section.head, &head)?.trim().to_owned());
         if is_entrance {
-            lines.push(bind_line(bind.filter(|_| ends_tls), at)?);
+            let tls_bind = if ends_tls { bind } else { None };
+            lines.push(bind_line(tls_bind, at)?);
         }
         for line in &section.lines {
             lines.extend(out.line(line)?);

@@ -192,7 +192,10 @@ impl Editor<'_> {
     fn rewritten(&self, index: usize, mut splices: Vec<Splice>) -> Option<Edit> {
         let lines = &self.lines;
         let start = self.starts[index];
-        let mut line = (*lines.text.get(index).filter(|_| lines.is_literal(index))?).to_owned();
+        if !lines.is_literal(index) {
+            return None;
+        }
+        let mut line = (*lines.text.get(index)?).to_owned();
         splices.sort_by_key(|(range, _)| std::cmp::Reverse(range.start));
         for (range, new) in splices {
             line.replace_range(range.start - start..range.end - start, &new);

@@ -149,7 +149,10 @@ fn with_script(command: &str, mounted: &[&Node]) -> Option<Vec<Node>> {
     let names = command.split_whitespace().filter_map(|word| word.rsplit('/').next());
     let mut programs =
         names.filter(|name| !name.starts_with('-') && !matches!(*name, "sh" | "bash" | "ash" | "exec" | "&"));
-    let name = programs.next().filter(|_| programs.next().is_none())?;
+    let name = programs.next()?;
+    if programs.next().is_some() {
+        return None;
+    }
     let script = mounted.iter().find_map(|data| data.get(name))?;
     Some(vec![
         Node::from_text("sh", &script.location),

@@ -11,7 +11,10 @@ const RENEWALS: [&str; 4] = ["token renew", "token/renew", "renew_self", "\"toke
 /// Only if a file creates every login with the right to a snapshot, and all of them end.
 pub(super) fn backup_login(operations: &Operations, tree: &Tree) -> Option<Located<TokenEnd>> {
     let OperationNotes { access, created_tokens, backups, .. } = &operations.notes;
-    backups.first().filter(|_| !operations.notes.replaces_credentials)?;
+    if operations.notes.replaces_credentials {
+        return None;
+    }
+    backups.first()?;
     let takes_snapshots = |policy: &str| {
         let rules = access.policies.get(policy.trim()).and_then(Option::as_ref);
         rules.is_some_and(|rules| rules.value.contains("sys/storage/raft/snapshot\""))

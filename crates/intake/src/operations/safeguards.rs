@@ -64,7 +64,8 @@ fn uses(source: &Source, words: &[&str]) -> bool {
 }
 
 fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
-    items.next().filter(|_| items.next().is_none())
+    let only = items.next()?;
+    if items.next().is_some() { None } else { Some(only) }
 }
 
 fn stays(upload: &Upload) -> bool {

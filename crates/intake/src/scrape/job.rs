@@ -37,7 +37,10 @@ pub fn discovers(job: &Node) -> bool {
 pub fn with_target_files(job: &Node, tree: &Tree) -> Node {
     let groups_of = |pattern: &Node| {
         let mut named = tree.sources().filter(|source| has_name(&pattern.plain_text(), &source.file));
-        let only = named.next().filter(|_| named.next().is_none() && !pattern.mentions("*"))?;
+        let only = named.next()?;
+        if named.next().is_some() || pattern.mentions("*") {
+            return None;
+        }
         let groups = yaml_tree::documents(only).ok()?.pop()?;
         groups.items().first()?.get("targets").map(|_| groups.items().to_vec())
     };

@@ -71,7 +71,7 @@ impl Clocks {
             };
             (track.node.clone(), clock)
         };
-        let by_node = roles.iter().filter(|_| !shifts.is_empty()).map(clock).collect();
+        let by_node = if shifts.is_empty() { Default::default() } else { roles.iter().map(clock).collect() };
         Self { by_node, slack_s: if is_exact { 0 } else { HOOK_SLACK_S } }
     }
 

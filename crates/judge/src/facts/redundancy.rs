@@ -30,7 +30,10 @@ fn voters(run: &SavedRun) -> usize {
         Event::Redundancy { voters, .. } => Some(usize::from(voters)),
         _ => None,
     });
-    first.filter(|_| !run.info.backend_kind().owns_nodes()).unwrap_or(run.info.nodes.len())
+    match first {
+        Some(count) if !run.info.backend_kind().owns_nodes() => count,
+        _ => run.info.nodes.len(),
+    }
 }
 
 impl Redundancy {

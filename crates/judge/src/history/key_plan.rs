@@ -29,7 +29,10 @@ impl Future {
     };
 
     fn from_operation(op: &KeyOp) -> Self {
-        let version = op.version().filter(|_| op.is_ok()).unwrap_or(u64::MAX);
+        let version = match op.version() {
+            Some(version) if op.is_ok() => version,
+            _ => u64::MAX,
+        };
         let age = match op.op.kv_version() {
             _ if op.error == Some(ErrorKind::NotFound) && op.op.reads_a_secret() => 0,
             // A value that other chunks have too may be older.

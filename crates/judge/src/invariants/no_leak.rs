@@ -26,7 +26,7 @@ pub fn check(facts: &Facts) -> Checked {
     let violations = leaks.map(|series| leak(facts, series)).collect();
     let coverage =
         if gaps.is_empty() && account.undecided == 0 { Verdict::Pass } else { Verdict::Inconclusive };
-    let unmeasured = growth.not_measured.iter().filter(|_| has_data(facts));
+    let unmeasured = if has_data(facts) { growth.not_measured.iter() } else { Default::default() };
     let unmeasured = unmeasured.map(|what| format!("not measured: {what}"));
     let undecided = if has_data(facts) { account.undecided_clause("gauge") } else { None };
     let note = sentences(undecided.into_iter().chain(gaps).chain(unmeasured).chain([sensitivity.clone()]));

@@ -82,7 +82,10 @@ fn value_ms(metric: Measure, run: &Measured) -> Option<f64> {
 }
 
 pub(super) fn compare(night: &Night, item: &ItemRuns) -> Option<BenchmarkRow> {
-    let first = item.decided().next().filter(|_| item.is_benchmark)?;
+    if !item.is_benchmark {
+        return None;
+    }
+    let first = item.decided().next()?;
     let metric = [Outage, ReadLatency].into_iter().find(|metric| value_ms(*metric, first).is_some())?;
     let turns = night.evidence.against.iter().flatten().filter(|run| run.listed.item == *item.item);
     let turns_ms =

@@ -135,7 +135,10 @@ impl NightEvidence {
             || report.benchmarks.iter().any(|row| row.outcome == BenchmarkOutcome::Undecided)
             || report.verdict != Some(Verdict::Pass) && history.baseline_commit.is_some();
         NightHistory {
-            baseline_commit: self.commit.clone().filter(|_| !may_be_worse).or(history.baseline_commit),
+            baseline_commit: match &self.commit {
+                Some(commit) if !may_be_worse => Some(commit.clone()),
+                _ => history.baseline_commit,
+            },
             nights: history.nights.saturating_add(1),
             promises: report.promises.clone(),
             findings: open.collect(),

@@ -97,8 +97,9 @@ fn polls_while_up(facts: &Facts, id: &NodeId, from_ms: f64, until_ms: f64) -> Ve
     let since_ms = |fault: &FaultFact| {
         if fault.kind == FaultKind::Join { f64::NEG_INFINITY } else { fault.requested_ms }
     };
-    let until = |fault: &FaultFact| {
-        fault.healed_ms().filter(|_| fault.kind != FaultKind::Join).unwrap_or(f64::INFINITY)
+    let until = |fault: &FaultFact| match fault.healed_ms() {
+        Some(healed_ms) if fault.kind != FaultKind::Join => healed_ms,
+        _ => f64::INFINITY,
     };
     let faults: Spans<&FaultFact> = faults.map(|fault| (since_ms(fault), until(fault), fault)).collect();
     (facts.health_checks(id).iter())

@@ -153,7 +153,10 @@ impl PodWatch {
             .last_state
             .as_ref()
             .and_then(|state| Some(state.terminated.as_ref()?.started_at.as_ref()?.0));
-        let first = earlier.filter(|_| init.restart_count > 0).or_else(|| time_of(&log, STARTED));
+        let first = match earlier {
+            Some(earlier) if init.restart_count > 0 => Some(earlier),
+            _ => time_of(&log, STARTED),
+        };
         let Some(started) = known.or(first) else { return Ok(()) };
         let ms_until = |time: Timestamp| time.duration_since(started).as_secs_f64().max(0.0) * 1e3;
         if known.is_none() {

@@ -94,7 +94,10 @@ pub fn state_of(pod: &Pod, container: &str, events: &[Event]) -> PodState {
 pub fn lacking_processor(pod: &Pod, nodes: &[Node]) -> Option<String> {
     let wanted = pod.spec.as_ref()?.node_selector.as_ref()?.get(ARCH)?;
     let present: BTreeSet<_> = nodes.iter().filter_map(|node| label(node, ARCH)).collect();
-    let other = *present.first().filter(|_| !present.contains(wanted.as_str()))?;
+    if present.contains(wanted.as_str()) {
+        return None;
+    }
+    let other = *present.first()?;
     Some(format!(
         "the pod runs a copy of this program and needs a node with the processor {wanted}, but the nodes \
          have {}: start the run from a machine with {other}, or add --load-from here",

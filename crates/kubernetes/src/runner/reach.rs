@@ -28,8 +28,10 @@ fn script(servers: &[SocketAddr]) -> String {
 }
 
 fn read(printed: &str, servers: usize) -> Option<CutOff> {
-    let (host, port) =
-        printed.lines().next().filter(|_| printed.lines().count() == servers)?.split_once(' ')?;
+    if printed.lines().count() != servers {
+        return None;
+    }
+    let (host, port) = printed.lines().next()?.split_once(' ')?;
     Some(CutOff {
         api_server: host.parse().ok().zip(port.parse().ok()).map(|(ip, port)| SocketAddr::new(ip, port)),
     })

@@ -283,7 +283,7 @@ impl LoadEngine {
 
     fn lane(&self, index: u16, load: &Load, works: &WorkloadFactory, plan: &LoadPlan) -> Arc<Lane> {
         let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
-        let limited = self.clients.iter().filter(|_| !is_ramp);
+        let limited = if is_ramp { Default::default() } else { self.clients.iter() };
         let request = self.requests.lock().unwrap().get(&usize::from(index)).cloned();
         Arc::new(Lane {
             index,

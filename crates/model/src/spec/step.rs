@@ -120,7 +120,10 @@ impl Step {
 
     /// The version that its nodes run afterwards, if it chooses one.
     pub fn installs(&self) -> Option<UpgradeSide> {
-        self.fault.installs().or(self.version.filter(|_| self.fault == FaultKind::Join))
+        match self.fault {
+            FaultKind::Join => self.fault.installs().or(self.version),
+            fault => fault.installs(),
+        }
     }
 
     /// Whether it needs the runtime API of an HAProxy.

@@ -148,7 +148,10 @@ pub fn has_stopped(times: &Occurrences, now: Timestamp) -> bool {
 
 /// When the uses that are left at `now` run out. `None` without a limit, or without a rate.
 pub fn last_use(left: i64, uses: &Occurrences, now: Timestamp) -> Option<(Timestamp, EndingCause)> {
-    let pause = uses.mean_pause().filter(|_| left > 0 && uses.span() >= HOUR)?;
+    if !(left > 0 && uses.span() >= HOUR) {
+        return None;
+    }
+    let pause = uses.mean_pause()?;
     Some((after(now, pause.checked_mul(left.try_into().ok()?)?), EndingCause::Uses { left }))
 }
 

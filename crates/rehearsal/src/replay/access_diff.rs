@@ -245,7 +245,7 @@ mod tests {
 
     #[test]
     fn a_value_is_compared_and_never_shown() {
-        let secret = |value: &str| (200, json!({ "data": { value } }));
+        let secret = |text: &str| (200, json!({ "data": { text: text } }));
         let found = differences(&Request::bare(Operation::Read, "kv/a"), secret("hunter2"), secret("other"));
         assert_eq!(found, [(Lost, "gets another value".to_owned())]);
     }

@@ -57,7 +57,10 @@ pub fn further_clients(old: &Survey, new: &Survey, clients: &[Client]) -> Vec<Cl
         let is_bare = ids[0].is_none()
             && ids[1]
                 .is_some_and(|id| !old.entities.contains_key(id) && new.entities[id].policies.is_empty());
-        let Some(id) = ids[0].or(ids[1]).filter(|_| ids[0] != ids[1] && !is_bare) else { continue };
+        if ids[0] == ids[1] || is_bare {
+            continue;
+        }
+        let Some(id) = ids[0].or(ids[1]) else { continue };
         let mut client = Client::of_entity(id, &side.entities[id], side.role_of_alias(id, alias));
         client.stands_for = numbers(&|other| other.entity.as_ref() == ids[0] && ids[0].is_some());
         if client.role.as_ref().is_some_and(|role| !old.roles.contains_key(role)) {

@@ -108,7 +108,8 @@ impl Sides<'_> {
 
 async fn send(server: &Server, client: &Client, token: Option<&str>, request: &Request) -> Option<Response> {
     if let Some(before) = &request.before {
-        let given = server.send(before, token.filter(|_| before.operation != Operation::Login)).await?;
+        let token_before = if before.operation == Operation::Login { None } else { token };
+        let given = server.send(before, token_before).await?;
         let token = given.body["auth"]["client_token"].as_str().or(given.body["wrap_info"]["token"].as_str());
         return match token {
             Some(token) => server.send(request, Some(token)).await,

@@ -48,7 +48,10 @@ pub(crate) fn trouble_of_machine(log: &str) -> Option<&'static str> {
 
 /// The message of the panic with which a node has ended.
 pub(super) fn panic_in(error: &str) -> Option<&str> {
-    error[error.find("panic: ")?..].split(" | ").next().filter(|_| !gives_up(error))
+    if gives_up(error) {
+        return None;
+    }
+    error[error.find("panic: ")?..].split(" | ").next()
 }
 
 /// Does the work until the first node gives up. Its reason then is the error, also of work that failed before

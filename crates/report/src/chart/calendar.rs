@@ -44,7 +44,10 @@ pub fn calendar(scope: &CalendarScope, entries: &[&CalendarEntry], size: Size) -
             Verdict::Fail => (ColourRole::Fail, ""),
             _ => (ColourRole::Inconclusive, "undecided · "),
         };
-        let name = ending.clients.first().filter(|_| ending.clients.len() == 1).unwrap_or(&ending.path);
+        let name = match ending.clients.first() {
+            Some(only) if ending.clients.len() == 1 => only,
+            _ => &ending.path,
+        };
         let text = format!("{} · {uncertainty}{} · {name}", entry.date, ending.kind.noun());
         let label = Label::new(Anchor::Start, ColourRole::Text).halo();
         svg.text(

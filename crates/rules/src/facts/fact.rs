@@ -29,7 +29,10 @@ impl<T> Fact<T> {
 
     /// The value, if a verdict may rest on it.
     pub fn known(&self) -> Option<&T> {
-        self.value().filter(|_| self.is_known())
+        if !self.is_known() {
+            return None;
+        }
+        self.value()
     }
 
     pub fn is_known(&self) -> bool {

@@ -14,7 +14,10 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let membership = &context.details.membership;
-    let wait = membership.cleans_up_after.filter(|_| membership.cleans_up_during_maintenance)?;
+    if !membership.cleans_up_during_maintenance {
+        return None;
+    }
+    let wait = membership.cleans_up_after?;
     let what = format!(
         "Autopilot removes a node that is away for more than {wait}, and it must then be wiped to join \
          again."

@@ -20,7 +20,10 @@ const LOCAL_FOLDERS: [&str; 4] = ["/tmp", "/var/tmp", "/var/backups", "/root"];
 
 fn by_folder(context: &Context) -> Option<Finding> {
     let jobs = context.most_frequent_backup_jobs();
-    let first = jobs.first().filter(|_| !context.details.backup.are_copied)?;
+    if context.details.backup.are_copied {
+        return None;
+    }
+    let first = jobs.first()?;
     let all = |is_weak: &dyn Fn(&Path) -> bool| {
         jobs.iter().all(|job| job.file.as_ref().is_some_and(|file| is_weak(&file.value)))
     };

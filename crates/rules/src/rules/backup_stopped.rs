@@ -12,8 +12,10 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let stopped =
-        context.details.backup.stopped.as_ref().filter(|_| context.backup() == Some(Backup::None))?;
+    if context.backup() != Some(Backup::None) {
+        return None;
+    }
+    let stopped = context.details.backup.stopped.as_ref()?;
     let Schedule::Never { reason, advice } = stopped.value else { return None };
     let what = format!(
         "The backup does not run, because {reason}. A restore loses all that was written since the last one."

@@ -13,7 +13,10 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let check = failing(context, NodeState::WithoutLeader).filter(|_| context.may_report_lost_leader())?;
+    let check = failing(context, NodeState::WithoutLeader)?;
+    if !context.may_report_lost_leader() {
+        return None;
+    }
     let effect = "a standby without a leader fails with 474 since Vault 1.19, so it replaces the survivors \
                   of a lost quorum";
     Some(report(context, check, Harm::NeedsPerson, effect))

@@ -15,7 +15,10 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let effect = "every standby fails, so it keeps replacing all nodes but the leader";
-    let check = failing(context, NodeState::Standby).filter(|_| context.nodes() > 1)?;
+    let check = failing(context, NodeState::Standby)?;
+    if context.nodes() <= 1 {
+        return None;
+    }
     Some(report(context, check, Harm::DoesNotStart, effect))
 }
 

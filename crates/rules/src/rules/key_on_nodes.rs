@@ -12,7 +12,10 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let init = context.details.initialisation.as_ref().filter(|_| !context.has_auto_unseal())?;
+    if context.has_auto_unseal() {
+        return None;
+    }
+    let init = context.details.initialisation.as_ref()?;
     let what = format!(
         "The key shares are kept {}, and no file copies them. No backup opens without them.",
         init.value.kept?.phrase()

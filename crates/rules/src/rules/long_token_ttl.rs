@@ -20,7 +20,7 @@ const LEASE_TTL_S: f64 = 768.0 * 3600.0;
 fn check(context: &Context) -> Option<Finding> {
     let TokenTtls { longest, roles_without, is_tuned } = &context.details.token_ttls;
     let given = longest.iter().map(|ttl| (ttl.value.0.as_secs_f64(), &ttl.location));
-    let without = roles_without.first().filter(|_| !is_tuned);
+    let without = if *is_tuned { None } else { roles_without.first() };
     let by_default =
         without.map(|location| (context.options().default_lease_ttl_s.unwrap_or(LEASE_TTL_S), location));
     let (ttl_s, location) =

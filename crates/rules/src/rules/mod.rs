@@ -56,7 +56,8 @@ fn settle(safeguard: Safeguard, safeguards: &mut Safeguards, findings: &mut Vec<
         (Fact::Stated(false, index), None) => findings.push(rule(code).finding(code).at([index])),
         (Fact::Stated(false, _), Some(finding)) => finding.guesses.clear(),
         (_, Some(finding)) => {
-            let location = finding.locations().into_iter().next().filter(|_| finding.guesses.is_empty());
+            let location =
+                if finding.guesses.is_empty() { finding.locations().into_iter().next() } else { None };
             safeguards.add(
                 safeguard,
                 location.map_or(Fact::guessed(false, "its finding rests on a guess"), |location| {

@@ -14,8 +14,10 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     context.unless_reported(&[Code::BackupStopped])?;
-    let location =
-        context.location_of(FactName::Backup).filter(|_| context.backup() == Some(Backup::None))?;
+    let location = context.location_of(FactName::Backup)?;
+    if context.backup() != Some(Backup::None) {
+        return None;
+    }
     let how = match context.location_of(FactName::Storage).map(|_| context.storage()) {
         Some("raft") => "`operator raft snapshot save` against the active node",
         Some("consul") => "`consul snapshot save`",

@@ -15,7 +15,10 @@ fn check(context: &Context) -> Option<Finding> {
     let record = context.record?;
     let names: Vec<_> =
         record.members.iter().filter(|member| !member.votes).map(|member| &*member.id).collect();
-    let location = api_location(record.listed_by.as_ref().filter(|_| !names.is_empty())?);
+    if names.is_empty() {
+        return None;
+    }
+    let location = api_location(record.listed_by.as_ref()?);
     Some(context.report(
         format!("Not every member votes, and one that does not cannot take over: {}.", names.join(", ")),
         &location,

@@ -15,7 +15,6 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    context
-        .report_property(Property::OnlyLeaderSelected, RULE.summary)
-        .filter(|_| !context.alerts().is_empty())
+    let finding = context.report_property(Property::OnlyLeaderSelected, RULE.summary)?;
+    if context.alerts().is_empty() { None } else { Some(finding) }
 }

@@ -14,7 +14,10 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let membership = &context.details.membership;
-    let group = membership.group.as_ref().filter(|_| context.storage() == "raft" && context.nodes() >= 3)?;
+    let group = membership.group.as_ref()?;
+    if context.storage() != "raft" || context.nodes() < 3 {
+        return None;
+    }
     let kept_voters = membership.min_quorum.unwrap_or(0);
     let cause = match membership.cleans_up_after {
         _ if membership.may_remove_voters => return None,

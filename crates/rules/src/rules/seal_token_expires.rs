@@ -13,8 +13,11 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let (end, locations) =
-        context.read(context.details.seal_token_end.as_ref().filter(|_| context.has_auto_unseal())?);
+    let token_end = context.details.seal_token_end.as_ref()?;
+    if !context.has_auto_unseal() {
+        return None;
+    }
+    let (end, locations) = context.read(token_end);
     let report = |when: &str| {
         context.report_at(
             format!("The token of the seal ends {when}. After that no node can start."),

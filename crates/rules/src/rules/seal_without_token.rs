@@ -16,5 +16,8 @@ pub const RULE: Rule = Rule {
 
 fn check(context: &Context) -> Option<Finding> {
     let has_transit_seal = context.seal() == Some("transit") && !context.options().nodes.is_empty();
-    context.report_property(Property::SealWithoutToken, RULE.summary).filter(|_| has_transit_seal)
+    if !has_transit_seal {
+        return None;
+    }
+    context.report_property(Property::SealWithoutToken, RULE.summary)
 }

@@ -15,7 +15,10 @@ pub const RULE: Rule = Rule {
 const FAILED_START: Span = Span::from_secs(1);
 
 fn check(context: &Context) -> Option<Finding> {
-    let limit = context.details.server_start_limit.as_ref().filter(|_| context.restarts() == Some(true))?;
+    if context.restarts() != Some(true) {
+        return None;
+    }
+    let limit = context.details.server_start_limit.as_ref()?;
     let time = limit.value.gives_up_after(FAILED_START)?;
     let needed = match context.storage() {
         // A server waits for Consul.

@@ -13,7 +13,6 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    context
-        .report_property(Property::KmsBehindOneGateway, RULE.summary)
-        .filter(|_| context.seal() == Some("awskms"))
+    let finding = context.report_property(Property::KmsBehindOneGateway, RULE.summary)?;
+    if context.seal() == Some("awskms") { Some(finding) } else { None }
 }

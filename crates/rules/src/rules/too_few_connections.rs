@@ -15,11 +15,10 @@ pub const RULE: Rule = Rule {
 const MAX_PARALLEL: u32 = 128;
 
 fn check(context: &Context) -> Option<Finding> {
-    let limit = context
-        .read(&context.details.database)
-        .max_connections
-        .as_ref()
-        .filter(|_| context.storage() == "postgresql")?;
+    let limit = context.read(&context.details.database).max_connections.as_ref()?;
+    if context.storage() != "postgresql" {
+        return None;
+    }
     let each = context.options().max_parallel.unwrap_or(MAX_PARALLEL);
     // Standbys hold few connections, so it takes a failover to need those of two servers.
     let (harm, wanted) = if limit.value < each {

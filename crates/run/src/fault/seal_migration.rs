@@ -89,7 +89,7 @@ impl FaultContext {
         let status = client.get("sys/seal-status").await?.body;
         let migrate = status["migration"] == true;
         let needs_keys = status["sealed"] == true && (migrate || status["type"] == "shamir");
-        let needed = status["t"].as_u64().filter(|_| needs_keys).unwrap_or(0);
+        let needed = if needs_keys { status["t"].as_u64().unwrap_or(0) } else { 0 };
         let mut last_error = String::new();
         for key in keys.unseal_keys.iter().chain(&keys.recovery_keys).take(needed as usize) {
             let body = json!({ "key": key, "migrate": migrate });
@@ -121,10 +121,10 @@ impl FaultContext {
             wait_until("the new leader has migrated the seal", self.back_within, EVERY, || async {
                 let status = client.get("sys/seal-status").await?.body;
                 let is_done = status["migration"] == false && status["sealed"] == false;
-                status["t"]
-                    .as_u64()
-                    .filter(|_| is_done)
-                    .ok_or_else(|| "it still reports a migration".to_owned())
+                match status["t"].as_u64() {
+                    Some(threshold) if is_done => Ok(threshold),
+                    _ => Err("it still reports a migration".to_owned()),
+                }
             });
         let threshold = self.or_record_not_back(leader, async { Ok(migrated.await?) }).await? as usize;
         seals.set_current(migration.seal);

@@ -309,7 +309,7 @@ impl Placing<'_> {
         let groups = self.hosted.nodes.iter().zip(self.view.ids()).map(|(node, id)| {
             let host = &node.process.host;
             let port = discovery.port.unwrap_or(node.process.launch.lock().unwrap().api.port());
-            let name = host.name.split('.').next().filter(|_| host.name != host.address.to_string());
+            let name = if host.name == host.address.to_string() { None } else { host.name.split('.').next() };
             let mut labels = discovery.labels.clone();
             labels
                 .values_mut()

@@ -211,7 +211,7 @@ async fn name_nodes(
         {
             let of_instance = targets.into_iter().filter(|target| target.instance == alert.instance);
             let mut nodes: BTreeSet<_> = of_instance.filter_map(|target| target.node).collect();
-            let only = nodes.pop_first().filter(|_| nodes.is_empty());
+            let only = if nodes.len() == 1 { nodes.pop_first() } else { None };
             known.insert(alert.instance.clone(), only.unwrap_or_else(|| alert.instance.clone()));
         }
         alert.instance = known.get(&alert.instance).unwrap_or(&alert.instance).clone();

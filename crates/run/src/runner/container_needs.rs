@@ -53,7 +53,8 @@ pub async fn files(request: &mut RunRequest) -> Result<RunnerFiles> {
     if let Some(nft) = find_nft() {
         files.add_command("nft", &nft)?;
     }
-    let postgres = request.postgres.take().filter(|_| scenario.uses_a_database());
+    let installed = request.postgres.take();
+    let postgres = if scenario.uses_a_database() { installed } else { None };
     request.postgres = postgres.map(|installation| files.add_postgres(&installation)).transpose()?;
     request.prometheus.take_if(|_| scenario.alerts.is_none());
     let mut programs: Vec<_> = request.prometheus.clone().into_iter().collect();

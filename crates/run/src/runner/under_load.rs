@@ -418,7 +418,8 @@ impl Run<'_> {
             }
             let has_no_fixed_end = long_run.is_none()
                 && scenario.timeline.iter().any(|step| step.heal_on_failover || step.aim.is_some());
-            self.phase(Phase::Fault, faults_for(scenario).filter(|_| !has_no_fixed_end));
+            let expected = if has_no_fixed_end { None } else { faults_for(scenario) };
+            self.phase(Phase::Fault, expected);
             let timeline = Arc::new(Timeline {
                 faults: faults.clone(),
                 engine: engine.clone(),

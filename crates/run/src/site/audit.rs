@@ -128,10 +128,8 @@ impl Declared {
     /// `None` if it needs no receiver.
     fn new(kind: &str, option: impl Fn(&str) -> Option<String>) -> Option<Self> {
         let is_tcp = option("socket_type").is_none_or(|kind| kind == "tcp");
-        let target = option("file_path")
-            .or(option("path"))
-            .or(option("address").filter(|_| is_tcp))
-            .unwrap_or_default();
+        let address = if is_tcp { option("address") } else { None };
+        let target = option("file_path").or(option("path")).or(address).unwrap_or_default();
         let is_no_file =
             matches!(target.trim_start_matches("/dev/"), "stdout" | "stderr" | "discard" | "null");
         if is_no_file {

@@ -245,7 +245,7 @@ async fn heal(
     } else if status.body["sealed"] == true {
         let access = keys.as_ref().map_err(|error| format!("it is up again but sealed: {error}"))?;
         // Read only now, because no node could respond while the whole cluster was down.
-        let needed = status.body["t"].as_u64().filter(|_| status.body["type"] == "shamir").unwrap_or(0);
+        let needed = if status.body["type"] == "shamir" { status.body["t"].as_u64().unwrap_or(0) } else { 0 };
         let needed = needed as usize;
         if access.unseal_keys.len() < needed {
             let given = access.unseal_keys.len();

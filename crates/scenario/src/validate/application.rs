@@ -22,8 +22,12 @@ pub(crate) fn fits(checker: &mut ErrorCollector, raw: &RawScenario, scenario: &S
     }
     let text = raw.lease_max_ttl.as_ref();
     let max_ttl = scenario.deployment.client_path.lease_max_ttl;
-    refuse(checker, text.filter(|_| !records), "`lease_max_ttl` needs an application", ADD_ONE);
+    if !records {
+        refuse(checker, text, "`lease_max_ttl` needs an application", ADD_ONE);
+    }
     let is_too_short = scenario.lease_ttl.is_none() || max_ttl < scenario.lease_ttl;
     let help = "write for example `lease_ttl: 20s` and `lease_max_ttl: 1m`";
-    refuse(checker, text.filter(|_| is_too_short), "`lease_max_ttl` needs a shorter `lease_ttl`", help);
+    if is_too_short {
+        refuse(checker, text, "`lease_max_ttl` needs a shorter `lease_ttl`", help);
+    }
 }

@@ -189,12 +189,10 @@ fn health_check(checker: &mut ErrorCollector, raw: &RawHealthCheck) -> Option<He
     let beyond = if (least..=most).contains(&interval) { None } else { raw.interval.as_ref() };
     refuse(checker, beyond, "this interval is not allowed", &format!("from {least} to {most} is allowed"));
     Some(HealthCheck {
-        path: raw
-            .path
-            .as_ref()
-            .filter(|_| invalid.is_none())
-            .map_or("/v1/sys/health", |it| &it.value)
-            .to_owned(),
+        path: match &raw.path {
+            Some(path) if invalid.is_none() => path.value.clone(),
+            _ => "/v1/sys/health".to_owned(),
+        },
         status: status?.unwrap_or(200),
         interval,
         fall: fall?.unwrap_or(3),
@@ -273,12 +271,14 @@ fn application(
         (None, Some(balancer)) => (Route::Service(balancer.id.value.clone()), false),
         (None, None) => (Route::Leader, false),
     };
-    refuse(
-        checker,
-        raw.route.as_ref().filter(|_| in_pod),
-        "an application cannot run in a pod",
-        "name a node or a balancer",
-    );
+    if in_pod {
+        refuse(
+            checker,
+            raw.route.as_ref(),
+            "an application cannot run in a pod",
+            "name a node or a balancer",
+        );
+    }
     Some(Application {
         id: id?,
         program: Program { folder: checker.folder.to_string_lossy().into_owned(), ..running(command?) },

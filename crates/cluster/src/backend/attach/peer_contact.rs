@@ -209,7 +209,8 @@ fn last_contact(servers: &Value, node: &Node) -> Option<Duration> {
     };
     let server = servers.get(node.id.as_str()).or_else(|| {
         let mut same = servers.values().filter(is_it);
-        same.next().filter(|_| same.next().is_none())
+        let only = same.next()?;
+        if same.next().is_some() { None } else { Some(only) }
     })?;
     // The server writes it like `1m2.5s`.
     let age: jiff::SignedDuration = server["last_contact"].as_str()?.parse().ok()?;

@@ -247,8 +247,11 @@ impl DockerCluster {
 
     fn open_files<'p>(&self, slot: &'p Slot, more: Option<&'p Path>) -> Result<(), ClusterError> {
         let tls = slot.folder.certificate.as_ref().and_then(|files| files.cert_file.parent());
-        let opened =
-            tls.into_iter().chain(more).filter(|_| self.runs_an_entrypoint()).try_for_each(open_to_any_user);
+        let opened = if self.runs_an_entrypoint() {
+            tls.into_iter().chain(more).try_for_each(open_to_any_user)
+        } else {
+            Ok(())
+        };
         opened.map_err(|error| {
             ClusterError::Failed(format!("cannot open the files of {}: {error}", slot.container))
         })

@@ -296,7 +296,10 @@ impl Cluster for ProcessCluster {
     }
 
     fn store(&self, id: &NodeId) -> Option<DataDir> {
-        Some(self.slot(id).ok()?.1.folder.store(id)).filter(|_| self.storage.is_none())
+        if self.storage.is_some() {
+            return None;
+        }
+        Some(self.slot(id).ok()?.1.folder.store(id))
     }
 
     fn raft_peer(&self, id: &NodeId) -> Option<DataDir> {
@@ -326,7 +329,11 @@ impl Cluster for ProcessCluster {
     fn files(&self, id: &NodeId) -> NodeFiles {
         let files = self.slot(id).map(|(_, slot)| slot.folder.files()).unwrap_or_default();
         // Shared data counts as that of the first node, so that it is searched once.
-        let shared = self.storage().filter(|_| self.nodes[0].id == *id).map(SharedStorage::data);
+        let shared = if self.storage().is_some() && self.nodes[0].id == *id {
+            self.storage().map(SharedStorage::data)
+        } else {
+            None
+        };
         NodeFiles { data: shared.or(files.data), ..files }
     }
 

@@ -174,8 +174,10 @@ impl Inventory {
 
     fn select_term(&self, term: &str) -> Vec<String> {
         let regex = term.strip_prefix('~').and_then(|pattern| Regex::new(&format!("^(?:{pattern})")).ok());
-        let (pattern, slice) =
-            term.trim_end_matches(']').split_once('[').filter(|_| regex.is_none()).unwrap_or((term, ":"));
+        let (pattern, slice) = match term.trim_end_matches(']').split_once('[') {
+            Some(parts) if regex.is_none() => parts,
+            _ => (term, ":"),
+        };
         let is_meant = |name: &&String| {
             regex.as_ref().map_or_else(|| fits_glob(pattern, name), |regex| regex.is_match(name))
         };
@@ -300,7 +302,10 @@ fn assignments(words: &[&str], location: &SourceLocation) -> Layer {
 fn expanded(pattern: &str) -> Vec<String> {
     let mut names = vec![String::new()];
     for (index, part) in pattern.split(['[', ']']).enumerate() {
-        let choices = range(part).filter(|_| index % 2 == 1).unwrap_or_else(|| vec![part.to_owned()]);
+        let choices = match range(part) {
+            Some(choices) if index % 2 == 1 => choices,
+            _ => vec![part.to_owned()],
+        };
         let longer =
             names.iter().flat_map(|name| choices.iter().map(move |choice| format!("{name}{choice}")));
         names = longer.take(RANGE_MAX).collect();

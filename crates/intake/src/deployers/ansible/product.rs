@@ -67,7 +67,10 @@ fn releases(task: &Task) -> Vec<(Release, bool)> {
         Module::Command => (&["cmd"], |command| mentions(command).release),
         _ => return Vec::new(),
     };
-    let Some(given) = task.argument(names).filter(|_| !task.removes()) else { return Vec::new() };
+    if task.removes() {
+        return Vec::new();
+    }
+    let Some(given) = task.argument(names) else { return Vec::new() };
     let texts = match given.value.try_iter() {
         Ok(items) if given.value.kind() == ValueKind::Seq => items.map(|item| item.to_string()).collect(),
         _ => vec![given.text()],

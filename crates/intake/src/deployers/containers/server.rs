@@ -191,7 +191,10 @@ impl<'c> ContainerServer<'c> {
             && !self.container.runs_as_root
             && self.run.variables.unset != Unset::Unknown
             && self.run.variables.values.get("SKIP_SETCAP").is_none_or(String::is_empty);
-        let (_, tag) = image.name.split('@').next()?.rsplit_once("hashicorp/vault:").filter(|_| !is_built)?;
+        if is_built {
+            return None;
+        }
+        let (_, tag) = image.name.split('@').next()?.rsplit_once("hashicorp/vault:")?;
         let what = match tag {
             "2.0.0" if sets_capability => {
                 "The entrypoint of hashicorp/vault:2.0.0 exits as its default user unless SKIP_SETCAP is set \

@@ -152,7 +152,7 @@ impl Reader {
         let probe = &settings.get("probe_name").map_or_else(no_block, |name| {
             let mut named = gateway.all("probe");
             named.retain(|probe| probe.get("name").is_some_and(|given| given.written() == name.written()));
-            named.pop().filter(|_| named.is_empty()).unwrap_or_default()
+            if named.len() == 1 { named.remove(0) } else { Default::default() }
         });
         self.move_to(probe);
         if probe.get("match.body").is_some() {

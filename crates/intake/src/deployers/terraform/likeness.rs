@@ -138,7 +138,7 @@ fn neighbour(stack: &Stack, tree: &Tree) -> Option<Deployed> {
             }
         }
     }
-    found.pop_first().filter(|_| found.is_empty()).map(|(_, deployed)| deployed)
+    if found.len() == 1 { found.pop_first().map(|(_, deployed)| deployed) } else { None }
 }
 
 fn read_file(source: &Source, variables: &Value, stack: &Stack, deployed: &mut Deployed) {

@@ -90,7 +90,10 @@ fn tags(template: &str) -> Vec<Tag<'_>> {
     let mut line = 1;
     for (at, mark) in template.match_indices(['{', '\n']) {
         line += usize::from(mark == "\n");
-        let Some((open, after)) = template[at..].split_at_checked(2).filter(|_| at >= done) else { continue };
+        if at < done {
+            continue;
+        }
+        let Some((open, after)) = template[at..].split_at_checked(2) else { continue };
         let length = match open {
             "{{" => find_outside(after, "}}"),
             "{%" => find_outside(after, "%}"),

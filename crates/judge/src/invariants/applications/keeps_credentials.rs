@@ -157,7 +157,10 @@ fn is_needed(life: &Life, lapse: &Lapse, is_renewed: bool, found: &mut Findings)
 
 /// The lost credential, or the token that took it along.
 fn culprit<'l>(life: &'l Life, lapse: &Lapse<'l>) -> &'l Credential<'l> {
-    life.credential(lapse.lost.issued.token).filter(|_| lapse.lost.ends_with_token).unwrap_or(lapse.lost)
+    match life.credential(lapse.lost.issued.token) {
+        Some(token) if lapse.lost.ends_with_token => token,
+        _ => lapse.lost,
+    }
 }
 
 /// When a fault that explains the lapse became known to the application.

@@ -41,7 +41,7 @@ fn may_have_made(op: &KeyOp, version: u64) -> bool {
         && match op.expected() {
             // It succeeds once at most, and the next attempt is then refused.
             Some(expected) => op.outcome == Outcome::Failed && version == expected + 1,
-            None => op.version().filter(|_| op.is_ok()).is_none_or(|last| version < last),
+            None => !op.is_ok() || op.version().is_none_or(|last| version < last),
         }
 }
 

@@ -187,7 +187,7 @@ impl Lifetime {
                     (None, _) => format!("not {what} through {through} in {tries} attempts"),
                 });
                 gap |= revoked.is_none();
-                revoked.map(|acted| acted.entry.t_ms).filter(|_| !survives)
+                if survives { None } else { revoked.map(|acted| acted.entry.t_ms) }
             }
         };
         Self { lives, dead_from_ms, story, gap }

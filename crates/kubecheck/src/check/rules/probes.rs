@@ -127,7 +127,10 @@ fn status_code(query: &[&str], state: NodeState) -> u16 {
     let states = [NodeState::Active, NodeState::Standby, NodeState::Sealed, NodeState::Uninitialised];
     let is_valid = flag("standbyok").is_some() && states.into_iter().all(|state| code(state).is_some());
     let state = if state.parameters().2.and_then(flag) == Some(true) { NodeState::Active } else { state };
-    code(state).filter(|_| is_valid).unwrap_or(400)
+    match code(state) {
+        Some(code) if is_valid => code,
+        _ => 400,
+    }
 }
 
 fn standby_states(server: &Server) -> Vec<NodeState> {

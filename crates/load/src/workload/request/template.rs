@@ -29,7 +29,8 @@ impl Template {
         let mut target = Self::default();
         target.push(&spec.path, percent_encode);
         let list = if spec.method == Method::List { Some(("list", "true".to_owned())) } else { None };
-        let fields = spec.body.as_object().into_iter().flatten().filter(|_| !spec.method.has_body());
+        let parameters = if spec.method.has_body() { None } else { spec.body.as_object() };
+        let fields = parameters.into_iter().flatten();
         let fields = fields.flat_map(|(name, value)| {
             let values = value.as_array().map_or(std::slice::from_ref(value), Vec::as_slice);
             let text = |value: &Value| value.as_str().map_or_else(|| value.to_string(), str::to_owned);

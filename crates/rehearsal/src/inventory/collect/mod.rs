@@ -121,7 +121,10 @@ async fn key_shares(client: &Client) -> Option<KeyShares> {
     let status = client.get("sys/seal-status").await.ok()?.body;
     let number = |field: &str| status[field].as_u64().and_then(|number| u8::try_from(number).ok());
     let is_shamir = status["type"] == "shamir";
-    Some(KeyShares { shares: number("n")?, threshold: number("t")? }).filter(|_| is_shamir)
+    if !is_shamir {
+        return None;
+    }
+    Some(KeyShares { shares: number("n")?, threshold: number("t")? })
 }
 
 /// Adds one namespace to the inventory.

@@ -75,8 +75,10 @@ pub struct Bind {
 pub fn address(text: &str) -> Option<Address> {
     let is_socket =
         ["/", "unix:", "unix@", "abns@", "fd@", "ring@", "quic"].iter().any(|start| text.starts_with(start));
-    let mut address =
-        Address::parse(text.rsplit('@').next()?.trim_start_matches('*')).filter(|_| !is_socket)?;
+    if is_socket {
+        return None;
+    }
+    let mut address = Address::parse(text.rsplit('@').next()?.trim_start_matches('*'))?;
     address.host.truncate(address.host.trim_end_matches('.').len());
     Some(address)
 }

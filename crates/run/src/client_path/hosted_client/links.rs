@@ -85,7 +85,10 @@ impl Links<'_> {
         let passes = has_tls == route_has_tls && setting.hosted.is_some();
         let names = [vec![at.host.clone()], file.texts("tls_server_name")].concat();
         let acceptor = if has_tls && !passes { Some(self.site.tls_acceptor(&names)?) } else { None };
-        let connector = route.tls.as_ref().filter(|_| route_has_tls && !passes).map(connector).transpose()?;
+        let connector = match &route.tls {
+            Some(tls) if route_has_tls && !passes => Some(connector(tls)?),
+            _ => None,
+        };
         let ip = at.host.parse().unwrap_or(if is_local { LOOPBACK } else { owner.address });
         let to = route.address;
         if let Some(listener) = listen(&owner, SocketAddr::new(ip, port))? {
@@ -198,7 +201,10 @@ fn known_names(hosted: &HostedNodes) -> Vec<String> {
 fn uncertainty_about_name(name: &str, known: &[String]) -> Option<FileDifference> {
     let is_new = name.parse::<IpAddr>().is_err() && !known.iter().any(|candidate| candidate == name);
     let (label, domain) = name.split_once('.').unwrap_or((name, ""));
-    let similar = known.iter().filter(|_| is_new).find(|known_name| {
+    if !is_new {
+        return None;
+    }
+    let similar = known.iter().find(|known_name| {
         let (own_label, own_domain) = known_name.split_once('.').unwrap_or((known_name, ""));
         let stem = own_label.trim_end_matches(|letter: char| letter.is_ascii_digit() || letter == '-');
         is_near_miss(domain, own_domain)

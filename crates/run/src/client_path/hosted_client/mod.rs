@@ -160,7 +160,8 @@ impl Start<'_> {
             std::fs::rename(&log, log.with_file_name("trial.log"))?;
             let _ = std::fs::remove_file(&token_file);
         }
-        self.allow(operator, targets.iter().filter(|_| client.setup.policies.is_empty())).await?;
+        let allowed = if client.setup.policies.is_empty() { targets.iter() } else { Default::default() };
+        self.allow(operator, allowed).await?;
         login.provide(file, has_mount).await?;
 
         let counter = Counter::start(operator, host, &targets).await?;

@@ -96,7 +96,7 @@ impl<'c> Consumer<'c> {
             return Ok(Some(host));
         }
         let host = if is_own { Some(self.host.clone()) } else { self.site.network.find(name) };
-        Ok(host.filter(|_| !self.ports.contains(&port)))
+        Ok(if self.ports.contains(&port) { None } else { host })
     }
 
     /// Does nothing if a service is already there. Its certificate is also for `names`.

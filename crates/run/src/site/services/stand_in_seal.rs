@@ -101,7 +101,7 @@ fn key_name(assumptions: &Assumptions, seal: &Stanza, config: &NodeConfig) -> St
     if seal.kind == "awskms" {
         let key = AwsKey::of(seal, config);
         others.retain(|name, _| name != "region" && name != "kms_key_id");
-        identity.push(aws_key_identity(&key.region, &key.id).filter(|_| !key.id.is_empty()));
+        identity.push(if key.id.is_empty() { None } else { aws_key_identity(&key.region, &key.id) });
     }
     for sources in IDENTITIES.iter().filter(|(kind, _)| *kind == seal.kind).flat_map(|(_, parts)| *parts) {
         others.retain(|name, _| !sources.split(' ').any(|source| source == name));
