@@ -29,7 +29,8 @@ pub mod check {
 
 pub mod cleaning {
     pub use crate::released::attach::clean_cluster;
-    pub use vaultquake_run::cleanup::{CleanError, Cleaned, clean_engine, clean_out, clean_run};
+    pub use vaultquake_machine_driver::cleanup::{clean_engine, clean_out, clean_run};
+    pub use vaultquake_run::cleanup::{CleanError, Cleaned};
 }
 
 pub mod cluster {
@@ -66,7 +67,7 @@ pub mod cluster {
     pub mod docker {
         pub use crate::released::backends::DockerCluster;
         pub use crate::released::clusters::DockerOptions;
-        pub use vaultquake_cluster::backend::docker::{DockerClusterError, LinkOptions, NodeContainer};
+        pub use vaultquake_docker::backend::{DockerClusterError, LinkOptions, NodeContainer};
     }
 
     pub mod node_config {
@@ -90,7 +91,7 @@ pub mod compare {
 }
 
 pub mod compose {
-    pub use vaultquake_driver::local::compose::{
+    pub use vaultquake_machine_driver::compose::{
         Bootstrapped, COMPOSE_FILE, ComposeError, FIRST_PORT, HELPERS, bootstrap, render, render_at,
         taken_ports, write_cluster, write_cluster_at, write_helpers,
     };
@@ -120,7 +121,7 @@ pub mod copied {
 }
 
 pub mod docker {
-    pub use vaultquake_cluster::docker::{
+    pub use vaultquake_docker::engine::{
         Bind, ContainerPlan, ContainerState, CpuUse, CreatedObject, CreatedObject as Made, DockerError,
         Engine, EngineInfo, EngineWatch, Image, ImageSource, LabelledObject, LabelledObject as Ours,
         LogStream, LogStream as Followed, MadeList, Owner, OwnerState, OwnerState as Standing, Sidecar,
@@ -395,7 +396,7 @@ pub mod soak {
 
 pub mod up {
     pub use crate::released::clusters::{UpFolder, UpRequest, detach, own, run};
-    pub use vaultquake_driver::local::up::{Down, UpCluster, UpError, UpState, down, state_root};
+    pub use vaultquake_machine_driver::up::{Down, UpCluster, UpError, UpState, down, state_root};
 }
 
 pub mod vault {

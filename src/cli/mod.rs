@@ -8,9 +8,9 @@ mod reference;
 pub mod server;
 mod tools;
 
-pub use vaultquake_driver::doctor;
 pub use vaultquake_driver::exit::Exit;
 pub use vaultquake_driver::options::DEFAULT_SERVER;
+pub use vaultquake_machine_driver::doctor;
 
 use std::process::ExitCode;
 

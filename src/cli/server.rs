@@ -1,12 +1,12 @@
 //! `vaultquake server list`, `install` and `image`.
 
 use std::fmt::Write;
-use vaultquake_cluster::docker::Image;
 use vaultquake_cluster::server::{
     Product, ProvisionOptions, ServerBinary, ServerError, ServerSpec, list, platform, provision,
 };
+use vaultquake_docker::engine::Image;
+use vaultquake_docker_driver::server_image::image_of;
 use vaultquake_driver::error::CommandError;
-use vaultquake_driver::server_image::image_of;
 
 /// The table of known and cached versions.
 pub fn list_table(options: &ProvisionOptions) -> String {

@@ -3,14 +3,18 @@
 use super::commands::kube;
 use std::sync::Arc;
 use vaultquake_conformance::config_service;
+use vaultquake_docker_driver::{runner_container, server_image};
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::interrupts::Interrupts;
-use vaultquake_driver::options::RunOptions;
+use vaultquake_driver::options::{RunOptions, ServerChoice};
 use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::runtime::PendingRun;
+use vaultquake_driver::server_under_test::ServerUnderTest;
 use vaultquake_driver::tools::Tools;
 use vaultquake_driver::twin_of_run::TwinOfRun;
 use vaultquake_explore::Invariant;
+use vaultquake_run::runner::RunError;
 
 pub struct AllTools;
 
@@ -22,6 +26,18 @@ impl Tools for AllTools {
         interrupts: &Arc<Interrupts>,
     ) -> Result<TwinOfRun, CommandError> {
         vaultquake_rehearsal_driver::read_twin(options, terminal, interrupts)
+    }
+
+    fn server_in_containers(
+        &self,
+        choice: &ServerChoice,
+        progress: &mut dyn FnMut(&str),
+    ) -> Result<ServerUnderTest, CommandError> {
+        server_image::in_containers(choice, progress)
+    }
+
+    fn run_on_containers(&self, run: PendingRun<'_>) -> Result<(), RunError> {
+        runner_container::run_beside_nodes(run)
     }
 
     fn run_in_kubernetes(&self, options: &RunOptions) -> Exit {

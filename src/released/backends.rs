@@ -14,6 +14,7 @@ use vaultquake_cluster::backend::*;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::machine::MountedDisk;
 use vaultquake_cluster::sandbox::{CopySeal, KmsOpen};
+use vaultquake_docker::backend as docker;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     AttachSource, Cause, CopyFacts, CopyStage, Disk, HookName, Inventory, KmsOpening, NodeId, ResourceFault,

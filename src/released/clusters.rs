@@ -4,9 +4,13 @@ use super::scenario::ServerTuning;
 use super::twin::*;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::backend::node_config::{self, NodePlan, ServerSettings};
-use vaultquake_cluster::backend::{LinkNeeds, SealStanza, docker, process};
-use vaultquake_cluster::{bootstrap::Progress, docker::Owner, machine::FileLock};
-use vaultquake_driver::local::up::{self, UpCluster, UpError, UpState};
+use vaultquake_cluster::backend::{LinkNeeds, SealStanza, process};
+use vaultquake_cluster::bootstrap::Progress;
+use vaultquake_cluster::machine::FileLock;
+use vaultquake_docker::backend as docker;
+use vaultquake_docker::engine::Owner;
+use vaultquake_machine_driver::up;
+use vaultquake_machine_driver::up::{UpCluster, UpError, UpState};
 use vaultquake_model::{Blueprint, Disk};
 use vaultquake_run::runner::Stop;
 

@@ -31,7 +31,9 @@ impl BackendChoice {
         use runner::BackendChoice::*;
         match self.clone() {
             Self::Process { binary, upgrade_to } => Process { binary, upgrade_to },
-            Self::Docker { image, program, upgrade_to, here } => Docker { image, program, upgrade_to, here },
+            Self::Docker { image, program, upgrade_to, here } => {
+                Docker { image, program, upgrade_to, here, containers: &vaultquake_docker::Docker }
+            }
             Self::Attach { file, exe, upgrade_to } => {
                 Attach { file: Box::new(file.inner()), exe, upgrade_to }
             }

@@ -2,14 +2,15 @@
 //!
 //! [`NodeSetup`] writes the nodes' files. [`start`] then starts the nodes and forms the cluster.
 
-use crate::backend::docker::{DockerCluster, DockerOptions};
+use crate::backend::containers::ContainerCluster;
 use crate::backend::process::{ProcessCluster, ProcessOptions};
 use crate::backend::{Cluster, ClusterError, Credentials, DiskNeeds, LinkNeeds, SealStanza, node_config};
 use crate::bootstrap::{self, BootstrapError, Formed, Progress, QuickStart, SavedState};
-use crate::docker::Owner;
 use crate::machine::ports::{self, ReservedPort};
+use async_trait::async_trait;
 use std::net::SocketAddr;
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use vaultquake_client::Client;
 use vaultquake_model::{Blueprint, Deployment, ServerTuning};
 
@@ -74,31 +75,6 @@ impl<'a> NodeSetup<'a> {
         .map_err(|error| ClusterError::Failed(format!("cannot prepare the nodes: {error}")))?;
         Ok((cluster, ports))
     }
-
-    /// Containers. Each pair is an image and the name of the server's program in it.
-    pub async fn containers(
-        &self,
-        owner: Owner,
-        (image, program): (&str, &str),
-        upgrade_to: Option<(&str, &str)>,
-    ) -> Result<DockerCluster, ClusterError> {
-        let Self { blueprint, tuning, private, logs, seal, collector_port: collector, .. } = *self;
-        let options = DockerOptions {
-            owner,
-            image,
-            upgrade_to,
-            program,
-            blueprint,
-            tuning: tuning.clone(),
-            deployment: &self.deployment,
-            private,
-            logs,
-            disks: self.disks.clone(),
-            seal,
-            collector,
-        };
-        DockerCluster::prepare(options).await.map_err(|error| ClusterError::Failed(error.to_string()))
-    }
 }
 
 #[derive(Default)]
@@ -137,4 +113,24 @@ pub async fn start(
     let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&formed.access.root_token);
     bootstrap::enable_audit(&operator, blueprint, options.collector, progress).await?;
     Ok((formed.access, operator))
+}
+
+/// Creates nodes as containers. The crate `docker` provides it.
+#[async_trait(?Send)]
+pub trait ContainerBackend: Sync {
+    async fn prepare(
+        &self,
+        setup: &NodeSetup<'_>,
+        plan: ContainersPlan<'_>,
+    ) -> vaultquake_model::error::Result<Arc<dyn ContainerCluster>>;
+}
+
+pub struct ContainersPlan<'p> {
+    pub run_id: &'p str,
+    /// The file that the run keeps locked. The path is absolute.
+    pub lock: PathBuf,
+    /// An image, and the name of the server's program in it.
+    pub image: (&'p str, &'p str),
+    pub upgrade_to: Option<(&'p str, &'p str)>,
+    pub links: LinkNeeds,
 }

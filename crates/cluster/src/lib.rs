@@ -7,7 +7,7 @@ pub mod backend;
 pub mod bolt;
 pub mod bootstrap;
 pub mod crawl;
-pub mod docker;
+
 pub mod hosts;
 pub mod jwt;
 pub mod launch;

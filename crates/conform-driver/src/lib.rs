@@ -15,6 +15,7 @@ use vaultquake_conformance as conformance;
 use vaultquake_conformance::{
     Case, Divergences, Limits, Proof, ServerUnderTest, SubjectChoice, SubjectError, matching,
 };
+use vaultquake_docker_driver::server_image::in_containers;
 use vaultquake_driver::accept_file::AcceptFile;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
@@ -23,7 +24,7 @@ use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::options::{Backend, ConformFormat, ConformOptions, ServerChoice, command_line};
 use vaultquake_driver::progress_output::{Console, TaskConsole};
 use vaultquake_driver::runtime::until_stopped;
-use vaultquake_driver::server_under_test::{in_containers, server_binary};
+use vaultquake_driver::server_under_test::server_binary;
 use vaultquake_driver::writable_folders::check_out;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;

@@ -11,14 +11,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 use tokio::sync::OnceCell;
 use vaultquake_client::{Client, Endpoint, wait_until};
-use vaultquake_cluster::backend::docker::DockerCluster;
 use vaultquake_cluster::backend::{Cluster, Credentials, LinkNeeds, Node};
 use vaultquake_cluster::bootstrap::{self, BootstrapError, Progress, ResourceLog, made_file, prefix_of};
-use vaultquake_cluster::docker::Owner;
 use vaultquake_cluster::launch::{self, NodeSetup, StartOptions};
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::random_run_id;
 use vaultquake_cluster::services::{AwsKms, Database, Installation, Kubernetes};
+use vaultquake_docker::backend::DockerCluster;
+use vaultquake_docker::engine::Owner;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Blueprint, NodeId, Server, ServerTuning};
 
@@ -122,8 +122,11 @@ impl ServerUnderTest {
             }
             SubjectChoice::Docker { image, program, binary } => {
                 let owner = Owner { run_id, lock: std::path::absolute(folder.lock()).map_err(failed)? };
-                let cluster =
-                    Arc::new(setup.containers(owner, (&image, &program), None).await.map_err(failed)?);
+                let cluster = Arc::new(
+                    vaultquake_docker::prepare_nodes(&setup, owner, (&image, &program), None)
+                        .await
+                        .map_err(failed)?,
+                );
                 subject.gateway = Some(cluster.gateway());
                 subject.docker = Some(cluster.clone());
                 subject.own(cluster);

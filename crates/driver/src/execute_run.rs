@@ -9,10 +9,11 @@ use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, KubeOptions, RunOptions, command_line};
 use crate::parallel_jobs::Job;
 use crate::progress_output::{Console, TaskConsole};
-use crate::runner_container::run_beside_nodes;
+use crate::runtime::PendingRun;
 use crate::server_under_test::ServerUnderTest;
 use crate::shell::shell_quote;
 use crate::snapshot_sandbox::SnapshotSandbox;
+use crate::tools;
 use crate::write_reports::{JudgedRun, RunDetails, judge_with_details, leak};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -121,7 +122,14 @@ pub fn execute_run(
             lines.finish();
             snapshot.run_scenario(request, &folder, stop)
         }
-        None => run_beside_nodes(request, &folder, started_at, zero, lines.clone(), stop),
+        None => run_beside_nodes(PendingRun {
+            request,
+            folder: &folder,
+            started_at,
+            zero,
+            progress: lines.clone(),
+            stop,
+        }),
     };
     let setup_error = match ended {
         Ok(()) => None,
@@ -181,6 +189,16 @@ pub fn execute_run(
         }
     };
     print_verdict(judged, &folder, &lines, stop)
+}
+
+/// Containers may need a runner container beside them. All other runs are in this process.
+pub(crate) fn run_beside_nodes(run: PendingRun<'_>) -> Result<(), RunError> {
+    match tools::installed() {
+        Some(tools) if matches!(run.request.backend, BackendChoice::Docker { .. }) => {
+            tools.run_on_containers(run)
+        }
+        _ => run.run_here(),
+    }
 }
 
 fn cause_of(error: &RunError) -> String {

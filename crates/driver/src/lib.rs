@@ -1,4 +1,4 @@
-//! Carries out the commands of the core: runs, suites, shrinking and local clusters. It reaches the terminal
+//! Carries out the commands of the core: runs, suites, shrinking and attach files. It reaches the terminal
 //! only through [`frontend`], and the other tools only through [`tools`].
 //!
 //! Internal: the library is the crate `vaultquake`.
@@ -9,7 +9,7 @@ pub mod attach;
 pub mod client_programs;
 
 mod cpu_throttling;
-pub mod doctor;
+
 pub mod error;
 mod execute_run;
 pub mod exit;
@@ -19,7 +19,7 @@ pub mod frontend;
 pub mod interrupts;
 pub mod laboratory;
 pub mod load_scenarios;
-pub mod local;
+
 mod long_run_status;
 pub mod options;
 mod parallel_jobs;
@@ -29,12 +29,12 @@ pub mod remote_runner;
 pub mod run_end;
 pub mod run_index;
 pub mod run_scenarios;
-pub mod runner_container;
+
 pub mod runtime;
 pub mod sandboxed_job;
 
 pub mod schedule;
-pub mod server_image;
+
 pub mod server_under_test;
 pub mod shell;
 pub mod shrink;

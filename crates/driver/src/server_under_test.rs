@@ -4,7 +4,7 @@ use crate::attach::from_environment;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::options::{Backend, RunOptions, ServerChoice};
-use crate::server_image::{image_named, image_of};
+use crate::tools;
 use crate::writable_folders::add_cache_hint;
 use std::path::PathBuf;
 use vaultquake_cluster::backend::attach::{connection_remarks, nodes_of, services_of};
@@ -101,7 +101,12 @@ pub fn resolve_server(
 }
 
 impl ServerUnderTest {
-    fn new(backend: BackendChoice, server: Server, overrides: Vec<String>, program: Option<PathBuf>) -> Self {
+    pub fn new(
+        backend: BackendChoice,
+        server: Server,
+        overrides: Vec<String>,
+        program: Option<PathBuf>,
+    ) -> Self {
         Self { backend, server, upgraded_to: None, overrides, postgres: None, program }
     }
 
@@ -140,33 +145,16 @@ pub fn as_process(
     Ok(ServerUnderTest::new(backend, about, overrides, Some(server.path)))
 }
 
-pub fn in_containers(
+pub(crate) fn in_containers(
     choice: &ServerChoice,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerUnderTest, CommandError> {
-    let spec: ServerSpec = choice.server.parse().map_err(|error| usage(format!("--server: {error}")))?;
-    let (image, overrides, program) = match &spec {
-        ServerSpec::Image { reference } => {
-            let image = image_named(reference, progress)?;
-            let remark = format!("the server runs in the image {reference}, {}", image.image.id);
-            (image, vec![remark], None)
-        }
-        _ => {
-            let binary = server_binary(choice, progress)?;
-            let overrides = unofficial(&binary).into_iter().collect();
-            (image_of(&binary, progress)?, overrides, Some(binary.path))
-        }
-    };
-    progress(&format!("{} {} in the image {}", image.server.product, image.server.version, image.image.name));
-    // By its id: the name may refer to another image before the last run starts.
-    let id = image.image.id;
-    let here = program.clone();
-    let backend = BackendChoice::Docker { image: id, program: image.program, upgrade_to: None, here };
-    Ok(ServerUnderTest::new(backend, image.server, overrides, program))
+    let tools = tools::installed().ok_or_else(|| tools::not_in_the_core("Docker"))?;
+    tools.server_in_containers(choice, progress)
 }
 
 /// Reports must say that the binary is not the official build.
-fn unofficial(server: &ServerBinary) -> Option<String> {
+pub fn unofficial(server: &ServerBinary) -> Option<String> {
     let ServerBinary { product, version, path, sha256, origin } = server;
     let path = path.display();
     if server.is_official() {

@@ -3,14 +3,14 @@
 
 use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};
-use crate::execute_run::request;
+use crate::execute_run::{request, run_beside_nodes};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln};
 use crate::interrupts::Interrupts;
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
 use crate::options::{Backend, RunOptions, ServerChoice, ShrinkOptions};
 use crate::progress_output::Console;
-use crate::runner_container::run_beside_nodes;
+use crate::runtime::PendingRun;
 use crate::server_under_test::{ServerUnderTest, resolve_server};
 use crate::write_reports::judge_and_report;
 use std::collections::BTreeSet;
@@ -236,7 +236,14 @@ impl Search<'_> {
         let mut request = request(self.options, self.planned, scenario, self.seed, self.target);
         request.command = format!("vaultquake run {}", shrink::SCHEDULE);
         // The phases of dozens of runs would only clutter the terminal.
-        run_beside_nodes(request, &folder, started_at, zero, Arc::new(Quiet), stop)?;
+        run_beside_nodes(PendingRun {
+            request,
+            folder: &folder,
+            started_at,
+            zero,
+            progress: Arc::new(Quiet),
+            stop,
+        })?;
         let judged = judge_and_report(&folder)?;
         let outcome = match &judged.harness_failed {
             Some(reason) => return Err(reason.clone().into()),

@@ -4,10 +4,13 @@
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::interrupts::Interrupts;
-use crate::options::RunOptions;
+use crate::options::{RunOptions, ServerChoice};
 use crate::progress_output::Console;
+use crate::runtime::PendingRun;
+use crate::server_under_test::ServerUnderTest;
 use crate::twin_of_run::TwinOfRun;
 use std::sync::{Arc, OnceLock};
+use vaultquake_run::runner::RunError;
 
 pub trait Tools: Sync {
     /// Reads what `--like`, `--config` and `--snapshot` name.
@@ -17,6 +20,16 @@ pub trait Tools: Sync {
         terminal: &Arc<Console>,
         interrupts: &Arc<Interrupts>,
     ) -> Result<TwinOfRun, CommandError>;
+
+    /// Finds or builds the image of a server, for `--backend docker`.
+    fn server_in_containers(
+        &self,
+        choice: &ServerChoice,
+        progress: &mut dyn FnMut(&str),
+    ) -> Result<ServerUnderTest, CommandError>;
+
+    /// Runs a scenario whose nodes are containers, in a runner container if they need one.
+    fn run_on_containers(&self, run: PendingRun<'_>) -> Result<(), RunError>;
 
     /// Carries out `run --backend kubernetes`.
     fn run_in_kubernetes(&self, options: &RunOptions) -> Exit;

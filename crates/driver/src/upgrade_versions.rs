@@ -48,9 +48,11 @@ pub fn resolve_versions(
             BackendChoice::Process { binary, upgrade_to: Some(next) }
         }
         (
-            BackendChoice::Docker { image, program, here, .. },
+            BackendChoice::Docker { image, program, here, containers, .. },
             BackendChoice::Docker { image: next, program: its_program, .. },
-        ) => BackendChoice::Docker { image, program, upgrade_to: Some((next, its_program)), here },
+        ) => {
+            BackendChoice::Docker { image, program, upgrade_to: Some((next, its_program)), here, containers }
+        }
         (other, _) => other,
     };
     let overrides = first.overrides.into_iter().chain(second.overrides).collect();

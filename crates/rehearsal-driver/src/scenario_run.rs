@@ -4,11 +4,10 @@
 use super::sandbox_launcher::CheckedSnapshot;
 use std::fs;
 use std::sync::Arc;
-use std::time::Instant;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::run_end::End;
-use vaultquake_driver::runtime::run_blocking;
+use vaultquake_driver::runtime::PendingRun;
 use vaultquake_driver::snapshot_sandbox::SnapshotSandbox;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
@@ -120,8 +119,7 @@ pub(super) fn request_on(backend: BackendChoice, run: &RunPlan, folder: &RunFold
 pub(super) fn run_inside(sandbox: &Sandbox, stop: &Stop) -> Result<Exit> {
     let Sandbox { folder, copied, .. } = sandbox;
     let lines = Arc::new(Console::new().part(None));
-    let ended =
-        run_blocking(request(sandbox), folder, jiff::Timestamp::now(), Instant::now(), lines.clone(), stop);
+    let ended = PendingRun::new(request(sandbox), folder, lines.clone(), stop).run_here();
     lines.finish();
     copied.kms_close_for_good();
     sandbox.check_for_leaks()?;

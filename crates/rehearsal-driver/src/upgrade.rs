@@ -11,7 +11,7 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::file_records::FileRecords;
 use vaultquake_driver::frontend::{outln, wants_colour};
 use vaultquake_driver::progress_output::Console;
-use vaultquake_driver::runtime::{run_blocking, runtime, until_stopped};
+use vaultquake_driver::runtime::{PendingRun, runtime, until_stopped};
 use vaultquake_driver::write_reports::{REHEARSAL_JSON, judge_and_report};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
@@ -111,7 +111,7 @@ pub(super) fn upgrade_under_load(
     stop: &Stop,
 ) -> (Option<UpgradeRun>, Option<String>) {
     let zero = Instant::now();
-    let ended = run_blocking(request, folder, jiff::Timestamp::now(), zero, progress, stop);
+    let ended = PendingRun { zero, ..PendingRun::new(request, folder, progress, stop) }.run_here();
     let failure = ended.err().map(|error| error.to_string());
     let Ok(judged) = judge_and_report(folder) else { return (None, failure) };
     let failure =

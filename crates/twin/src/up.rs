@@ -4,9 +4,9 @@ use super::sources::{Sources, TwinFlags};
 use vaultquake_driver::client_programs::{SearchPath, find_programs};
 use vaultquake_driver::cluster_description::ClusterDescription;
 use vaultquake_driver::error::{CommandError, usage};
-use vaultquake_driver::local::up::{UpRequest, steady_scenario, without_load};
 use vaultquake_driver::options::{LikeOptions, ServerChoice};
 use vaultquake_driver::server_under_test::server_binary;
+use vaultquake_machine_driver::up::{UpRequest, steady_scenario, without_load};
 use vaultquake_model::error::Context;
 use vaultquake_model::{Scenario, Server, SuiteBackend};
 

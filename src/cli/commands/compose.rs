@@ -4,9 +4,10 @@ use std::path::Path;
 use vaultquake_cli::args::ComposeArgs;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::local::compose::{self, COMPOSE_FILE, ComposeError};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::runtime::runtime;
+use vaultquake_machine_driver::compose;
+use vaultquake_machine_driver::compose::{COMPOSE_FILE, ComposeError};
 use vaultquake_model::Blueprint;
 use vaultquake_scenario::find_blueprint;
 

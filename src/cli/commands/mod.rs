@@ -2,9 +2,11 @@
 
 mod blueprint;
 
+mod clean;
 mod compare;
 mod completions;
 mod compose;
+mod doctor;
 
 pub(super) mod kube;
 mod manual;
@@ -16,6 +18,7 @@ mod validate;
 
 use vaultquake_check_driver::check_config;
 use vaultquake_cli::args::{AttachCommand, Command, SchemaFile};
+use vaultquake_docker_driver::runner_container;
 use vaultquake_driver::attach;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
@@ -27,7 +30,11 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Assess(args) => vaultquake_assess::assess(&args).unwrap_or_else(CommandError::report),
         Command::Conform(args) => vaultquake_conform_driver::conform(&args),
         Command::Rehearse(args) => vaultquake_rehearsal_driver::rehearse(&args),
-        Command::Sandbox { inside, sweep, container: false } => {
+        Command::Clean { stores: true, .. } => clean::clean_stores(),
+        Command::Clean { folder, cluster, .. } => clean::clean(&folder, cluster.as_deref()),
+        Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
+        Command::Sandbox { container: true, .. } => runner_container::serve(),
+        Command::Sandbox { inside, sweep, .. } => {
             vaultquake_rehearsal_driver::sandbox(inside, sweep.as_deref())
         }
         Command::Check(args) => check_config::check(&args).unwrap_or_else(CommandError::report),

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::attach::nodes_of;
 use vaultquake_cluster::bootstrap::Quiet;
-use vaultquake_driver::local::up::{UpFolder, UpRequest};
+use vaultquake_machine_driver::up::{UpFolder, UpRequest};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::*;
@@ -168,7 +168,7 @@ impl Testbed {
                     let _ = sender.lock().unwrap().send(());
                 };
                 Ok(runtime()
-                    .block_on(vaultquake_driver::local::up::run(&request, &up, &Quiet, &ready, &stop))?)
+                    .block_on(vaultquake_machine_driver::up::run(&request, &up, &Quiet, &ready, &stop))?)
             }
         });
         if receiver.recv().is_err() {

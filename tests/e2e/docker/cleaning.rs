@@ -6,8 +6,8 @@ use crate::harness::{Running, long_kill, place, signal, vaultquake};
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
-use vaultquake_cluster::docker::{MadeList, made_file};
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_docker::engine::{MadeList, made_file};
 use vaultquake_model::record::RunFolder;
 
 const HEALED_WITHIN: Duration = Duration::from_secs(90);

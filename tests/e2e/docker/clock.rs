@@ -4,9 +4,9 @@ use super::fixture::block_on;
 use super::nodes::private;
 use super::strain::one_node_of;
 use std::time::Duration;
-use vaultquake_cluster::backend::docker::clock_unsupported;
 use vaultquake_cluster::backend::{Cluster, Signal, shows_clock};
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_docker::backend::clock_unsupported;
 use vaultquake_model::ResourceFault;
 use vaultquake_test_support::Unmet;
 

@@ -1,6 +1,6 @@
 //! Whether there is a container engine for nodes, for tests that need one.
 
-use vaultquake_cluster::docker::Engine;
+use vaultquake_docker::engine::Engine;
 use vaultquake_test_support::Unmet;
 
 /// Checks it as the program itself does.

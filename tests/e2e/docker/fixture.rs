@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::process::Command;
 use std::time::Duration;
-use vaultquake_cluster::docker::{Engine, Image, ImageSource, Owner};
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_docker::engine::{Engine, Image, ImageSource, Owner};
 
 pub fn block_on<T>(work: impl Future<Output = T>) -> T {
     tokio::runtime::Runtime::new().unwrap().block_on(work)

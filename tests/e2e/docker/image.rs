@@ -5,8 +5,8 @@ use bollard::query_parameters::{CreateImageOptions, RemoveImageOptions};
 use futures_util::TryStreamExt;
 use std::time::Instant;
 use vaultquake_client::{Client, Endpoint};
-use vaultquake_cluster::docker::{Engine, ImageSource};
 use vaultquake_cluster::server::{Product, ServerBinary, read_version};
+use vaultquake_docker::engine::{Engine, ImageSource};
 use vaultquake_test_support::Unmet;
 
 pub fn has_the_same_id_whenever_it_is_made(binary: &ServerBinary) {

@@ -5,11 +5,11 @@ use super::nodes::private;
 use std::path::Path;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
-use vaultquake_cluster::backend::docker::{DockerCluster, DockerOptions, LinkOptions};
 use vaultquake_cluster::backend::{Cluster, LinkNeeds, Signal};
 use vaultquake_cluster::bootstrap::{self, Quiet};
-use vaultquake_cluster::docker::Owner;
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_docker::backend::{DockerCluster, DockerOptions, LinkOptions};
+use vaultquake_docker::engine::Owner;
 use vaultquake_model::{Cut, Grudge, LinkMap, NodeId, ServerTuning};
 use vaultquake_scenario::find_blueprint;
 

@@ -6,10 +6,10 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 use vaultquake_client::{Client, wait_until};
-use vaultquake_cluster::backend::docker::{DockerCluster, DockerClusterError, DockerOptions};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Signal};
-use vaultquake_cluster::docker::Owner;
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_docker::backend::{DockerCluster, DockerClusterError, DockerOptions};
+use vaultquake_docker::engine::Owner;
 use vaultquake_model::{NodeId, ServerTuning};
 use vaultquake_scenario::find_blueprint;
 

@@ -5,9 +5,9 @@ use super::nodes::{prepare, private};
 use crate::harness::{RUN_WITHIN, Running, place, vaultquake};
 use bollard::models::{ContainerCreateBody, Ipam, IpamConfig, NetworkCreateRequest};
 use bollard::query_parameters::{CreateContainerOptions, RemoveContainerOptions};
-use vaultquake_cluster::backend::docker::DockerClusterError;
-use vaultquake_cluster::docker::{DockerError, Engine, candidates};
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_docker::backend::DockerClusterError;
+use vaultquake_docker::engine::{DockerError, Engine, candidates};
 
 const SCENARIO: &str = "scenarios/failover/leader-kill-fast.yaml";
 

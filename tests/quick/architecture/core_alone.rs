@@ -22,7 +22,7 @@ const CORE: [&str; 13] = [
 ];
 
 /// Libraries that take long to build, and that only the tools need.
-const OF_TOOLS: [&str; 6] = ["hcl-rs", "k8s-openapi", "kube", "minijinja", "redis", "ssh-key"];
+const OF_TOOLS: [&str; 7] = ["bollard", "hcl-rs", "k8s-openapi", "kube", "minijinja", "redis", "ssh-key"];
 
 /// The names of all that the package needs to be built, and its own.
 fn built_for(package: &str) -> BTreeSet<String> {

@@ -30,7 +30,7 @@ const LINES_MAX: usize = 600;
 
 /// Libraries that only one module may use. Other modules use that module's own types.
 const ONLY_IN: [(&str, &str); 2] =
-    [("bollard", "cluster::docker"), ("tokio_postgres", "cluster::services::postgres")];
+    [("bollard", "docker::engine"), ("tokio_postgres", "cluster::services::postgres")];
 
 fn sources(folder: &Path) -> Vec<PathBuf> {
     let mut found = Vec::new();

@@ -1,7 +1,5 @@
 //! The commands of the core, with one file for each that has more to do than to call the driver.
 
-mod clean;
-mod doctor;
 mod recheck;
 mod run;
 pub mod scenarios;
@@ -11,7 +9,7 @@ use std::process::ExitCode;
 use vaultquake_cluster::{machine, netns};
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
-use vaultquake_driver::{remote_runner, runner_container, shrink, tools, unfinished_run, write_reports};
+use vaultquake_driver::{remote_runner, shrink, tools, unfinished_run, write_reports};
 use vaultquake_run::watchdog;
 
 /// Does what the commands that start servers need first.
@@ -37,10 +35,6 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Scenarios(args) => scenarios::scenarios(&args),
         Command::Recheck { run } => recheck::print_verdict(&run, write_reports::recheck),
         Command::Report { run } => recheck::print_verdict(&run, unfinished_run::report),
-        Command::Clean { stores: true, .. } => clean::clean_stores(),
-        Command::Clean { folder, cluster, .. } => clean::clean(&folder, cluster.as_deref()),
-        Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
-        Command::Sandbox { container: true, .. } => runner_container::serve(),
         Command::RemoteRunner { cluster } => remote_runner::remote_runner(&cluster),
         Command::Watchdog { run } => exit_of(watchdog::main(&run)),
         Command::LinkAgent => exit_of(netns::main()),

@@ -5,7 +5,7 @@ use super::{Cluster, ClusterError, Signal};
 use vaultquake_model::NodeId;
 
 /// Returns `error`, which says that the node has not stopped, with what was done about it.
-pub(super) async fn kill_after_ignored_stop(
+pub async fn kill_after_ignored_stop(
     cluster: &dyn Cluster,
     id: &NodeId,
     error: ClusterError,

@@ -18,7 +18,7 @@ pub fn while_logs_rest<T>(replace: impl FnOnce() -> T) -> T {
 }
 
 /// Appends to the file that has this name now.
-pub(super) fn append(log: &Path, text: &[u8]) -> io::Result<()> {
+pub fn append(log: &Path, text: &[u8]) -> io::Result<()> {
     while_logs_rest(|| OpenOptions::new().create(true).append(true).open(log)?.write_all(text))
 }
 

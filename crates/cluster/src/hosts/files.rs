@@ -1,7 +1,7 @@
 //! The file system of a host. Paths are those that its programs use, unless they are called `outside`.
 
 use super::confine::Mount;
-use crate::docker::linked_files;
+use crate::machine::linked_files::linked_files;
 use std::collections::BTreeMap;
 use std::ffi::CString;
 use std::fs::{self, OpenOptions};

@@ -46,7 +46,7 @@ pub use postgres::error::PostgresError;
 pub use postgres::locate::{Installation, fetch_or_find, find};
 pub use postgres::session::{Login, Session};
 pub use postgres::temp_database::{RoleFacts, SqlResult, TABLE, TempDatabase};
-pub use postgres::{Database, ServerAccess};
+pub use postgres::{Database, ServerAccess, wheel as postgres_wheel};
 pub use prometheus::{
     ActiveAlert, NODE_LABEL, Prometheus, PrometheusError, RulesSeen, SCRAPE_EVERY, Scraping, Target, Watched,
     find_prometheus,

@@ -1,13 +1,9 @@
-//! Removes what killed runs left on this machine, on its container engine and on attached clusters. Never
-//! touches anything of a live run, or anything without Vaultquake's name or label.
+//! Removes what killed runs left on attached clusters. Never touches anything of a live run, or
+//! anything without Vaultquake's name or label.
 
 mod attached_cluster;
-mod docker_leftovers;
-mod run_folders;
 
 pub use attached_cluster::{clean_cluster, clean_runs_on_cluster};
-pub use docker_leftovers::clean_engine;
-pub use run_folders::{clean_out, clean_run};
 
 use std::path::PathBuf;
 

@@ -15,7 +15,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::time::sleep;
 use vaultquake_client::{TlsMaterial, TlsVersions};
-use vaultquake_cluster::backend::docker::{ApplicationContainer, StartedContainer};
+use vaultquake_cluster::backend::containers::{ApplicationContainer, ApplicationPlan, StartedContainer};
 use vaultquake_cluster::backend::{Node, TenantAccess};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
 use vaultquake_cluster::machine::run_program;
@@ -44,7 +44,7 @@ pub(super) struct RunningApplication {
     pub ledger: Arc<Ledger>,
     /// For an image it has only the variables.
     command: Command,
-    container: Option<Arc<ApplicationContainer>>,
+    container: Option<Arc<dyn ApplicationContainer>>,
     folder: PathBuf,
     port: ReservedPort,
     http: reqwest::Client,
@@ -54,21 +54,15 @@ pub(super) struct RunningApplication {
 
 enum Instance {
     Process(Box<Process>),
-    Container(StartedContainer),
+    Container(Box<dyn StartedContainer>),
 }
 
 impl Instance {
     /// How it ended, or the error of the engine.
-    fn ended(&mut self) -> Option<Result<String, String>> {
+    fn ended(&mut self) -> Option<Result<String>> {
         match self {
             Self::Process(process) => process.ended().map(Ok),
-            Self::Container(container) => Some(
-                container
-                    .ended()?
-                    .as_ref()
-                    .map(|code| format!("exit code {code}"))
-                    .map_err(ToString::to_string),
-            ),
+            Self::Container(container) => Some(container.ended()?.map(|code| format!("exit code {code}"))),
         }
     }
 }
@@ -128,8 +122,8 @@ impl RunningApplication {
                 .filter_map(|(name, value)| Some(format!("{}={}", name.display(), value?.display())))
                 .collect();
             let arguments = spec.program.command[1..].to_vec();
-            container =
-                Some(docker.create_application(&spec.id, image, arguments, env, &folder).await?.into());
+            let plan = ApplicationPlan { id: &spec.id, image, arguments, env, folder: &folder };
+            container = Some(docker.create_application(plan).await?);
         }
         let tls = TlsMaterial::unverified(None)?.client_config(TlsVersions::All)?;
         // An application may redirect its health check, as it may a probe of Kubernetes.
@@ -164,7 +158,7 @@ impl RunningApplication {
         self.ledger.give_token(&self.token.0, self.token.1);
         self.ledger.note_start(during_fault);
         let started = match &self.container {
-            Some(container) => Ok(Instance::Container(container.start())),
+            Some(container) => Ok(Instance::Container(container.clone().start())),
             None => Process::start(copy(&self.command), &self.folder, None, Vec::new())
                 .map(|it| Instance::Process(it.into())),
         };
@@ -237,7 +231,7 @@ impl RunningApplication {
             let mut life = self.life.lock().unwrap();
             let ended = life.process.as_mut().and_then(Instance::ended);
             if let Some(Err(error)) = ended {
-                *life = self.failed(error);
+                *life = self.failed(error.into());
             } else if let Some(Ok(how)) = ended {
                 let is_restarted = self.spec.restart || life.began_during_fault && !self.ledger.is_served();
                 *life = Life {

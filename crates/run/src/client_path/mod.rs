@@ -26,7 +26,8 @@ mod role;
 mod setting;
 mod watch;
 
-pub(crate) use balancer::{NginxBuild, name_balanced_hosts};
+pub use balancer::NginxBuild;
+pub(crate) use balancer::name_balanced_hosts;
 pub use pod_client::{place_clients_in_pods, pod_command};
 pub use pod_starts::PodStarter;
 pub use recorded::Recorded;

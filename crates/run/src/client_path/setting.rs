@@ -1,15 +1,15 @@
 //! What balancers and clients need from the run.
 
 use crate::journalled_steps::JournalledSteps;
-use std::fs;
-use std::io;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Instant;
+use std::{fs, io};
 use tokio_rustls::TlsAcceptor;
 use vaultquake_client::certificates::RunCa;
 use vaultquake_client::{Client, Endpoint, TlsMaterial};
+use vaultquake_cluster::backend::containers::ContainerCluster;
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::bootstrap::{CreatedResource, Progress};
 use vaultquake_cluster::services::Database;
@@ -30,7 +30,7 @@ pub struct ClientEnvironment<'a> {
     pub about_to_make: &'a (dyn Fn(&CreatedResource) -> Result<(), RecordError> + Sync),
     pub ca_file: Option<&'a Path>,
     pub hosted: Option<&'a crate::site::HostedNodes>,
-    pub docker: Option<&'a vaultquake_cluster::backend::docker::DockerCluster>,
+    pub docker: Option<&'a dyn ContainerCluster>,
     pub account: &'a crate::site::Account,
     pub view: &'a Arc<ClusterView>,
     pub access: &'a Credentials,

@@ -6,6 +6,7 @@ use futures_util::future::BoxFuture;
 use std::path::PathBuf;
 use std::sync::Arc;
 use vaultquake_cluster::backend::Cluster;
+use vaultquake_cluster::launch::ContainerBackend;
 use vaultquake_model::{AttachFile, Server};
 
 #[derive(Clone)]
@@ -15,7 +16,13 @@ pub enum BackendChoice {
     /// Containers of this image (name or id), in which `program` is the server. `upgrade_to` is the image and
     /// the program for upgraded nodes. `here` is the binary of the same server on this machine, if there is
     /// one. Services use it.
-    Docker { image: String, program: String, upgrade_to: Option<(String, String)>, here: Option<PathBuf> },
+    Docker {
+        image: String,
+        program: String,
+        upgrade_to: Option<(String, String)>,
+        here: Option<PathBuf>,
+        containers: &'static dyn ContainerBackend,
+    },
     /// An attached cluster. `exe` is this program, which is started again as the watchdog. Hooks that upgrade
     /// a node get `upgrade_to`.
     Attach { file: Box<AttachFile>, exe: PathBuf, upgrade_to: Option<String> },
@@ -60,7 +67,8 @@ impl BackendChoice {
             Self::Process { upgrade_to: Some(binary), .. } => {
                 Self::Process { binary: binary.clone(), upgrade_to: None }
             }
-            Self::Docker { upgrade_to: Some((image, program)), here, .. } => Self::Docker {
+            Self::Docker { upgrade_to: Some((image, program)), here, containers, .. } => Self::Docker {
+                containers: *containers,
                 image: image.clone(),
                 program: program.clone(),
                 upgrade_to: None,

@@ -64,10 +64,7 @@ fn lacking_ability(backend: SuiteBackend, scenario: &Scenario) -> Option<String>
     first_lacking(scenario, lacks)
 }
 
-pub(super) fn first_lacking(
-    scenario: &Scenario,
-    lacks: impl Fn(Ability) -> Option<String>,
-) -> Option<String> {
+pub fn first_lacking(scenario: &Scenario, lacks: impl Fn(Ability) -> Option<String>) -> Option<String> {
     scenario.possible_steps().find_map(|step| {
         let mut needs = of_step(&step).needs().into_iter();
         needs.find_map(|ability| {

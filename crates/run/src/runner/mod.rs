@@ -30,7 +30,7 @@ mod backend_limits;
 mod before_upgrade;
 mod blame_server;
 mod collect_evidence;
-pub mod container_needs;
+
 mod copy_inspection;
 mod disk_setup;
 mod file_scan;
@@ -70,9 +70,9 @@ mod token_renewal;
 mod under_load;
 mod upgrade_advice;
 
-pub use crate::client_path::{place_clients_in_pods, pod_command};
+pub use crate::client_path::{NginxBuild, place_clients_in_pods, pod_command};
 pub use backend_choice::{BackendChoice, Front};
-pub use backend_limits::refusal_on;
+pub use backend_limits::{first_lacking, refusal_on};
 pub use idle_cluster::IdleCluster;
 pub use membership::refusal_if_attached;
 pub use phases::{RunEnd, run};

@@ -4,10 +4,10 @@ pub(crate) mod data_dir;
 pub(crate) mod error;
 pub(crate) mod locate;
 pub(crate) mod process;
-mod runner_files;
+
 pub(crate) mod session;
 pub(crate) mod temp_database;
-pub(crate) mod wheel;
+pub mod wheel;
 
 use super::{Installation, Login, PostgresError};
 use crate::machine::random_run_id;

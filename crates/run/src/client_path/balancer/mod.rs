@@ -14,7 +14,7 @@ mod running;
 mod servers;
 
 pub(crate) use hosted::name_balanced_hosts;
-pub(crate) use nginx::Build as NginxBuild;
+pub use nginx::Build as NginxBuild;
 pub(super) use running::Running;
 
 use super::setting::{ClientEnvironment, Trust};

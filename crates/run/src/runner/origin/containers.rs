@@ -8,11 +8,10 @@ use crate::runner::seal_setup::SealSetup;
 use async_trait::async_trait;
 use std::path::Path;
 use std::sync::Arc;
-use vaultquake_cluster::backend::docker::{DockerCluster, LinkOptions};
+use vaultquake_cluster::backend::containers::ContainerCluster;
 use vaultquake_cluster::backend::{Cluster, Credentials};
-use vaultquake_cluster::docker::Owner;
 use vaultquake_cluster::launch;
-use vaultquake_cluster::machine::own_program;
+use vaultquake_cluster::launch::{ContainerBackend, ContainersPlan};
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::{Scenario, Server};
 
@@ -24,9 +23,13 @@ pub(super) struct Images<'i> {
     pub local_binary: Option<&'i Path>,
 }
 
-struct Containers(Arc<DockerCluster>);
+struct Containers(Arc<dyn ContainerCluster>);
 
-pub(super) async fn prepare(images: Images<'_>, preparation: Preparation<'_>) -> Result<Prepared, RunError> {
+pub(super) async fn prepare(
+    backend: &dyn ContainerBackend,
+    images: Images<'_>,
+    preparation: Preparation<'_>,
+) -> Result<Prepared, RunError> {
     let Preparation { server, scenario, folder, run_id, .. } = preparation;
     let seal_kind = scenario.blueprint.seal.kind;
     let seal = SealSetup::start(seal_kind, "docker", server, images.local_binary, &folder.private()).await?;
@@ -34,8 +37,14 @@ pub(super) async fn prepare(images: Images<'_>, preparation: Preparation<'_>) ->
     let folders = preparation.folders()?;
     let tuning = preparation.tuning();
     let setup = preparation.node_setup(&tuning, &folders, &seal, collector.as_ref());
-    let owner = Owner { run_id: run_id.to_owned(), lock: absolute(folder.lock())? };
-    let cluster = setup.containers(owner, images.first, images.upgrade_to).await.map_err(setup_failed)?;
+    let plan = ContainersPlan {
+        run_id,
+        lock: absolute(folder.lock())?,
+        image: images.first,
+        upgrade_to: images.upgrade_to,
+        links: link_needs(&scenario.timeline),
+    };
+    let cluster = backend.prepare(&setup, plan).await.map_err(setup_failed)?;
 
     let host = cluster.gateway();
     let opened = seal.open_at(host).and_then(|kms| Ok((kms, open_collector(collector, host)?)));
@@ -43,10 +52,6 @@ pub(super) async fn prepare(images: Images<'_>, preparation: Preparation<'_>) ->
         let _ = cluster.tear_down().await;
     }
     let (kms, collector) = opened?;
-
-    let exe = own_program().map_err(|error| setup_failed(format!("cannot find this program: {error}")))?;
-    let needs = link_needs(&scenario.timeline);
-    let cluster = Arc::new(cluster.with_links(LinkOptions { needs, exe, always_beside: false }));
     Ok(Prepared { origin: Arc::new(Containers(cluster.clone())), cluster, kms, collector })
 }
 
@@ -76,7 +81,7 @@ impl Origin for Containers {
         self.0.tear_down().await.map_err(setup_failed)
     }
 
-    fn containers(&self) -> Option<&DockerCluster> {
-        Some(&self.0)
+    fn containers(&self) -> Option<&dyn ContainerCluster> {
+        Some(self.0.as_ref())
     }
 }

@@ -21,7 +21,7 @@ use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use vaultquake_client::ProxySettings;
-use vaultquake_cluster::backend::docker::DockerCluster;
+use vaultquake_cluster::backend::containers::ContainerCluster;
 use vaultquake_cluster::backend::{Cluster, Credentials};
 use vaultquake_cluster::bootstrap::CreatedResource;
 use vaultquake_cluster::services::{Database, Installation};
@@ -77,7 +77,7 @@ pub trait Origin: Send + Sync {
         None
     }
 
-    fn containers(&self) -> Option<&DockerCluster> {
+    fn containers(&self) -> Option<&dyn ContainerCluster> {
         None
     }
 
@@ -141,13 +141,13 @@ pub(super) async fn prepare(
             let programs = processes::Programs { binary, upgrade_to: upgrade_to.as_deref() };
             copied::prepare(copied, programs, preparation).await
         }
-        BackendChoice::Docker { image, program, upgrade_to, here } => {
+        BackendChoice::Docker { image, program, upgrade_to, here, containers } => {
             let images = containers::Images {
                 first: (image, program),
                 upgrade_to: upgrade_to.as_ref().map(|(image, program)| (image.as_str(), program.as_str())),
                 local_binary: here.as_deref(),
             };
-            containers::prepare(images, preparation).await
+            containers::prepare(*containers, images, preparation).await
         }
         BackendChoice::Attach { file, exe, upgrade_to } => {
             attached::prepare(file, exe, upgrade_to.clone(), preparation).await

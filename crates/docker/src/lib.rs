@@ -1,0 +1,9 @@
+//! Nodes and applications as containers, on Docker or Podman.
+//!
+//! Internal: the library is the crate `vaultquake`.
+
+pub mod backend;
+pub mod engine;
+mod launch;
+
+pub use launch::{Docker, prepare_nodes};

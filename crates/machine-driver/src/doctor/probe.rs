@@ -1,0 +1,109 @@
+//! Examines this machine. Starts and ends short-lived processes, and reserves ports and releases them.
+
+use std::path::{Path, PathBuf};
+use vaultquake_cluster::machine::{self, children, free_disk_mib, lock, ports};
+use vaultquake_cluster::server::{Listed, Pip, Product, ProvisionOptions, find_pip, list, on_path};
+use vaultquake_cluster::{netns, services};
+use vaultquake_docker::engine::{DockerError, Engine, EngineInfo};
+use vaultquake_driver::client_programs::{SearchPath, check_requirement};
+use vaultquake_driver::writable_folders::try_folder;
+use vaultquake_model::Machine;
+
+/// The results. An `Err` contains the reason as text.
+#[derive(Clone, Debug)]
+pub struct Probes {
+    pub machine: Machine,
+    /// The error contains the names that were tried.
+    pub pip: Result<Pip, String>,
+    /// Known and cached versions.
+    pub listed: Vec<Listed>,
+    /// Servers on PATH: product, path, version.
+    pub on_path: Vec<(Product, PathBuf, String)>,
+    pub cache: PathBuf,
+    pub cache_free_mib: Result<u64, String>,
+    pub reports: PathBuf,
+    pub reports_free_mib: Result<u64, String>,
+    /// Whether the kernel kills the servers when the harness dies.
+    pub death_with_parent: Result<(), String>,
+    /// Whether a process can be suspended and resumed.
+    pub pause: Result<(), String>,
+    /// Whether three ports can be reserved.
+    pub ports: Result<(), String>,
+    /// The container engine, and what kind it is.
+    pub docker: Result<EngineInfo, String>,
+    /// Whether packets between nodes can be filtered. Then how they are delayed, or why they cannot be.
+    pub links: Result<Result<String, String>, String>,
+    /// Where PostgreSQL is installed.
+    pub postgres: Option<String>,
+    /// Third-party clients that the included scenarios run: the name, and its path or why it does not work.
+    pub clients: Vec<(&'static str, Result<String, String>)>,
+    /// The folder in which users install them.
+    pub clients_folder: PathBuf,
+    /// Where Redis is installed.
+    pub redis: Result<PathBuf, String>,
+    /// Where a program with the API of AWS KMS is installed.
+    pub kms: Option<String>,
+    pub prometheus: Result<PathBuf, String>,
+    /// The holder of the machine-wide lock, if there is one.
+    pub lock: Result<Option<String>, String>,
+}
+
+pub fn probe(options: &ProvisionOptions, reports: &Path) -> Probes {
+    let path = &options.search_path;
+    let of = |product| on_path(product, path).map(|(path, version)| (product, path, version));
+    Probes {
+        machine: machine::facts(),
+        pip: find_pip(path),
+        listed: list(&options.cache, &options.pins),
+        on_path: Product::ALL.into_iter().filter_map(of).collect(),
+        cache: options.cache.clone(),
+        cache_free_mib: room(&options.cache),
+        reports: std::path::absolute(reports).unwrap_or_else(|_| reports.to_owned()),
+        reports_free_mib: room(reports),
+        death_with_parent: children::check_death_with_parent(),
+        pause: children::check_pause(),
+        ports: ports::reserve(3).map(drop).map_err(|error| error.to_string()),
+        docker: docker(),
+        links: try_links(),
+        postgres: services::find(options).map(|found| found.to_string()),
+        clients: vec![("hvac", hvac()), ("vaultrs", vaultrs())],
+        clients_folder: options.cache.join("clients"),
+        redis: services::find_redis(path).map_err(|error| error.to_string()),
+        kms: services::find_kms(options).map(|found| found.display().to_string()),
+        prometheus: services::find_prometheus(&options.search_path).map_err(|error| error.to_string()),
+        lock: lock::holder().map_err(|error| error.to_string()),
+    }
+}
+
+/// Free space in a folder, if a run can write to it.
+fn room(folder: &Path) -> Result<u64, String> {
+    try_folder(folder).and_then(|()| free_disk_mib(folder)).map_err(|error| error.to_string())
+}
+
+/// The Python interpreter that scenarios run, if it has the library.
+fn hvac() -> Result<String, String> {
+    let python = SearchPath::of_this_machine().find("python3").ok_or("no python3")?;
+    let arguments = ["-c", "import hvac"].map(str::to_owned);
+    check_requirement(&python, &arguments, Path::new(""))?;
+    Ok(python.display().to_string())
+}
+
+fn vaultrs() -> Result<String, String> {
+    let program = SearchPath::of_this_machine().find("vaultrs-client");
+    program.map(|path| path.display().to_string()).ok_or_else(|| "no vaultrs-client".to_owned())
+}
+
+fn docker() -> Result<EngineInfo, String> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
+    let runtime = runtime.map_err(|error| error.to_string())?;
+    let asked: Result<_, DockerError> =
+        runtime.block_on(async { Ok(Engine::connect().await?.info().clone()) });
+    asked.map_err(|error| error.to_string())
+}
+
+fn try_links() -> Result<Result<String, String>, String> {
+    let in_words = |error: std::io::Error| error.to_string();
+    let exe = std::env::current_exe().map_err(in_words)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(in_words)?;
+    runtime.block_on(netns::try_agent(&exe))
+}

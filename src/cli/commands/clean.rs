@@ -1,0 +1,121 @@
+//! `vaultquake clean`.
+
+use std::path::{Path, PathBuf};
+use vaultquake_cluster::bootstrap::SavedState;
+use vaultquake_cluster::server::saved_stores_folder;
+use vaultquake_driver::error::CommandError;
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_driver::runtime::runtime;
+use vaultquake_machine_driver::cleanup::{clean_engine, clean_out, clean_run};
+use vaultquake_model::record::{RunFolder, find_run_folders};
+use vaultquake_run::cleanup::{CleanError, Cleaned, clean_cluster};
+use vaultquake_scenario::load_attach_file;
+
+pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
+    let runtime = match runtime() {
+        Ok(runtime) => runtime,
+        Err(reason) => {
+            errln!("vaultquake: {reason}");
+            return Exit::Trouble;
+        }
+    };
+    let progress = &mut |text: &str| outln!("{text}");
+    let cleaned: Result<Vec<Cleaned>, CleanError> = match cluster {
+        Some(path) => match load_attach_file(path) {
+            Ok(file) => runtime.block_on(clean_cluster(&file)).map(|cleaned| vec![cleaned]),
+            Err(errors) => {
+                errln!("{errors}");
+                return Exit::Usage;
+            }
+        },
+        None if !folder.is_dir() => {
+            errln!("vaultquake: there is no folder {}", folder.display());
+            return Exit::Usage;
+        }
+        None if RunFolder::at(folder).private().is_dir() => {
+            runtime.block_on(clean_run(&RunFolder::at(folder), progress)).map(|cleaned| vec![cleaned])
+        }
+        None => Ok(runtime.block_on(async {
+            let mut all = clean_out(folder, progress).await;
+            all.push(clean_engine().await);
+            all
+        })),
+    };
+    let below = if cluster.is_some() { Vec::new() } else { folders_of_runs(folder) };
+    for subfolder in below {
+        outln!(
+            "{0}: not searched, and it holds runs of its own; name this folder to clean them",
+            subfolder.display()
+        );
+    }
+    match cleaned {
+        Ok(done) => report(&done, if cluster.is_some() { "the cluster" } else { "the container engine" }),
+        Err(error @ (CleanError::NotARun(_) | CleanError::Refused(_))) => {
+            errln!("vaultquake: {error}");
+            Exit::Usage
+        }
+        Err(error) => {
+            errln!("vaultquake: {error}");
+            Exit::Trouble
+        }
+    }
+}
+
+/// The folders directly below this one that hold run folders, as that of a suite does.
+fn folders_of_runs(folder: &Path) -> Vec<PathBuf> {
+    let below = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
+    let holds_runs =
+        |subfolder: &PathBuf| find_run_folders(subfolder).iter().any(|run| run.run_json().is_file());
+    let mut found: Vec<_> = below.filter(holds_runs).collect();
+    found.sort();
+    found
+}
+
+pub fn clean_stores() -> Exit {
+    let root = match saved_stores_folder() {
+        Ok(root) => root,
+        Err(error) => return CommandError::from(error).report(),
+    };
+    let mut cleaned = Cleaned::default();
+    for saved in SavedState::all(&root) {
+        match std::fs::remove_dir_all(saved.folder()) {
+            Ok(()) => cleaned.did.push(format!("removed {}", saved.folder().display())),
+            Err(error) => {
+                cleaned.trouble.push(format!("cannot remove {}: {error}", saved.folder().display()))
+            }
+        }
+    }
+    report(&[cleaned], "the cache")
+}
+
+/// `elsewhere` names the place of things that have no run folder.
+fn report(cleaned: &[Cleaned], elsewhere: &str) -> Exit {
+    if cleaned.iter().all(|one| one.did.is_empty() && one.trouble.is_empty() && !one.alive) {
+        outln!("nothing was left to clean");
+    }
+    for one in cleaned {
+        let location =
+            one.folder.as_ref().map_or(elsewhere.to_owned(), |folder| folder.display().to_string());
+        if one.alive {
+            outln!("{location}: still active, not touched");
+        }
+        one.did.iter().for_each(|text| outln!("{location}: {text}"));
+        one.trouble.iter().for_each(|text| errln!("{location}: {text}"));
+    }
+    if cleaned.iter().all(|one| one.trouble.is_empty()) { Exit::Pass } else { Exit::Trouble }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn runs_one_folder_further_down_are_named() {
+        let out = tempfile::tempdir().unwrap();
+        for run in ["first", "nightly/second"] {
+            RunFolder::make(out.path().join(run)).unwrap().write_whole("run.json", b"{}").unwrap();
+        }
+        assert_eq!(folders_of_runs(out.path()), [out.path().join("nightly")]);
+    }
+}
