@@ -49,6 +49,6 @@ impl Tools for AllTools {
     }
 
     fn invariant_names(&self) -> Vec<&'static str> {
-        Invariant::ALL.iter().map(|law| law.name()).collect()
+        Invariant::ALL.iter().map(|invariant| invariant.name()).collect()
     }
 }

@@ -214,9 +214,11 @@ mod tests {
         let files = variant.plan.given.iter().map(|file| format!("/drills/{}", file.name));
         variant.differences.lock().unwrap().extend(files.map(|file| assumed.clone().in_file(file)));
         assert_eq!(list(&variant, &[]).len(), sound.len() + 1);
-        let doubt_with = |entry| uncertainty_of(&list(&variant, &accepting(entry)));
-        assert!(doubt_with("code: drill-differs, match: seal.hcl").unwrap().contains("vault.hcl: A name"));
-        assert_eq!(doubt_with("code: drill-differs, match: A name"), None);
+        let uncertainty_with = |entry| uncertainty_of(&list(&variant, &accepting(entry)));
+        assert!(
+            uncertainty_with("code: drill-differs, match: seal.hcl").unwrap().contains("vault.hcl: A name")
+        );
+        assert_eq!(uncertainty_with("code: drill-differs, match: A name"), None);
     }
 
     #[test]

@@ -125,7 +125,7 @@ impl DrillResult {
         };
         let direct = meter.route("leader").ok_or_else(|| unmeasured("the leader"))?;
         let has_route = drill.event != Event::Rollout && !describe(drill.event).is_without_files;
-        let entrance = if plan.has_ingress && has_route {
+        let ingress = if plan.has_ingress && has_route {
             meter.route(&format!("service:{BALANCER}"))
         } else {
             Some(direct)
@@ -145,7 +145,7 @@ impl DrillResult {
         let mut clients = clients.collect::<Result<Vec<_>, _>>()?;
         // A client without a listener shows only by its secret that it needs the node that is lost.
         let hold_s = drill.hold.0.as_secs_f64();
-        if drill.event == Event::LeaderLost && entrance.is_some_and(|route| route.seconds < hold_s / 4.0) {
+        if drill.event == Event::LeaderLost && ingress.is_some_and(|route| route.seconds < hold_s / 4.0) {
             let stale = clients.iter_mut().filter(|client| client.staleness_s >= Some(hold_s));
             stale.for_each(|client| client.disruption.lasting_share = 1.0);
         }
@@ -161,7 +161,7 @@ impl DrillResult {
         Ok(Self {
             run: PathBuf::from_iter(["runs".as_ref(), run.folder.file_name().unwrap_or_default()]),
             direct,
-            ingress: entrance.ok_or_else(|| unmeasured("the balancer"))?,
+            ingress: ingress.ok_or_else(|| unmeasured("the balancer"))?,
             clients,
             lost_writes: lost.max(u64::from(is_lossy)),
             has_lost_store,

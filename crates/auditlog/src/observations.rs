@@ -68,7 +68,9 @@ impl Observations {
 
     /// `new_indices` has the final index of each request.
     pub(crate) fn finish(&mut self, new_indices: &[u32]) {
-        self.all.iter_mut().for_each(|sighting| sighting.request = new_indices[sighting.request as usize]);
-        self.all.sort_by_key(|sighting| sighting.at_us);
+        self.all
+            .iter_mut()
+            .for_each(|observation| observation.request = new_indices[observation.request as usize]);
+        self.all.sort_by_key(|observation| observation.at_us);
     }
 }

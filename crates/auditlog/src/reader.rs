@@ -47,11 +47,11 @@ pub fn read_sighted(
     known: &HashMap<String, String>,
     progress: &mut dyn FnMut(u64, u64),
 ) -> Result<(Traffic, Observations), LogError> {
-    let mut sightings = Observations::default();
+    let mut observations = Observations::default();
     let mut tally = RequestTally::new(known, None);
-    tally.observations = Some(&mut sightings);
+    tally.observations = Some(&mut observations);
     let (traffic, _) = read_into(tally, files, progress)?;
-    Ok((traffic, sightings))
+    Ok((traffic, observations))
 }
 
 /// What became of each credential. The traffic has only the counts of lines and damage.

@@ -65,7 +65,7 @@ impl<'a> RequestTally<'a> {
             return history.add(entry);
         }
         let index = self.keep(entry);
-        self.observations.iter_mut().for_each(|sightings| sightings.add(entry, index));
+        self.observations.iter_mut().for_each(|observations| observations.add(entry, index));
         self.traffic.over_limit += u64::from(index.is_none());
         if let Some((index, (ttl_s, is_batch))) = index.zip(entry.issued_token()) {
             let (sum_s, times) = self.issued.entry((index, is_batch)).or_default();
@@ -153,7 +153,7 @@ impl<'a> RequestTally<'a> {
         order.sort_by_key(|&index| Reverse(requests[index].times));
         let mut new_indices = vec![0; order.len()];
         order.into_iter().zip(0..).for_each(|(index, position)| new_indices[index] = position);
-        self.observations.iter_mut().for_each(|sightings| sightings.finish(&new_indices));
+        self.observations.iter_mut().for_each(|observations| observations.finish(&new_indices));
         let arrivals = self.arrivals.map(|arrivals| arrivals.finish(&new_indices));
         let issued = self.issued.into_iter().map(|((index, is_batch), (sum_s, times))| IssuedTokens {
             request: new_indices[index] as usize,

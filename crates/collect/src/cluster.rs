@@ -43,16 +43,16 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
         bail!("{} leads to no unsealed node; name the address of one", target.endpoint.url);
     }
     let reaches_several = [routing.leader, routing.standby].iter().all(|count| *count < ROUTING_SAMPLES);
-    let entrance = Source { endpoint: target.endpoint.clone(), is_balancer: reaches_several };
-    let seal = reader.read(&entrance, "sys/seal-status").await;
-    let leadership = reader.read(&entrance, "sys/leader").await;
+    let ingress = Source { endpoint: target.endpoint.clone(), is_balancer: reaches_several };
+    let seal = reader.read(&ingress, "sys/seal-status").await;
+    let leadership = reader.read(&ingress, "sys/leader").await;
     let has_raft = seal["storage_type"] == "raft" || leadership.get("raft_committed_index").is_some();
     let is_alone = leadership["ha_enabled"] == false;
-    let mut lists = read_lists(reader, &entrance, has_raft).await;
+    let mut lists = read_lists(reader, &ingress, has_raft).await;
     for _ in 0..REREADINGS_MAX {
         if lists.disagree() {
             tokio::time::sleep(members::REPORTS_EVERY).await;
-            lists = read_lists(reader, &entrance, has_raft).await;
+            lists = read_lists(reader, &ingress, has_raft).await;
         }
     }
 
@@ -67,7 +67,7 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     let leader_name = running[0].name.clone();
     let reached = reach(reader, target, running, &health).await;
     let leader_source = reached.first().filter(|(node, _)| node.leads).map(|(_, source)| source);
-    let leader = leader_source.unwrap_or(&entrance);
+    let leader = leader_source.unwrap_or(&ingress);
     let config = reader.read(leader, CONFIGURATION).await;
     let host = reader.read(leader, HOST).await;
     let name = if leader_source.is_some() || routing.standby == 0 {
@@ -81,7 +81,7 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     }
 
     let is_of_node =
-        !reaches_several && reached.iter().any(|(_, node)| is_same(&node.endpoint, &entrance.endpoint));
+        !reaches_several && reached.iter().any(|(_, node)| is_same(&node.endpoint, &ingress.endpoint));
     let (listed_by, members) = lists.members(has_raft).unzip();
     let mut record = Record {
         address: target.endpoint.url.clone(),
@@ -110,7 +110,7 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     let engines = reader.read(leader, "sys/mounts").await;
     let methods = reader.read(leader, "sys/auth").await;
     record.size = read_size(reader, leader, [&engines, &methods]).await;
-    for source in reached.iter().map(|(_, source)| source).chain((!is_of_node).then_some(&entrance)) {
+    for source in reached.iter().map(|(_, source)| source).chain((!is_of_node).then_some(&ingress)) {
         record.certificates.extend(certificates::of_listener(reader, &source.endpoint).await);
     }
     record.certificates.extend(certificates::of_authorities(reader, leader, &engines).await);

@@ -173,11 +173,16 @@ impl AcceptFile {
                 self.cases.push((name, server(get("server"))?, reason));
             }
             "finding" => {
-                let Some((law, _)) = name.split_once(": ") else {
+                let Some((invariant, _)) = name.split_once(": ") else {
                     bail!("write the finding as the report does, in quotes: \"LAW: SUBJECT\"");
                 };
                 if let Some(tools) = tools::installed() {
-                    find(law, tools.invariant_names(), "there is no such law", "the report lists the laws")?;
+                    find(
+                        invariant,
+                        tools.invariant_names(),
+                        "there is no such law",
+                        "the report lists the laws",
+                    )?;
                 }
                 self.explored.push((name, server(get("server"))?, reason));
             }

@@ -94,9 +94,9 @@ pub struct Case {
 }
 
 impl Case {
-    pub fn new(law: Invariant, subject: impl ToString) -> Self {
+    pub fn new(invariant: Invariant, subject: impl ToString) -> Self {
         Self {
-            invariant: law,
+            invariant,
             subject: subject.to_string(),
             steps: Vec::new(),
             set_up_until: StepId(0),

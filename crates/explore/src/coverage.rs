@@ -18,8 +18,8 @@ pub struct CoverageTally {
 }
 
 impl CoverageTally {
-    pub fn checked(&mut self, law: Invariant) {
-        *self.checks.entry(law).or_default() += 1;
+    pub fn checked(&mut self, invariant: Invariant) {
+        *self.checks.entry(invariant).or_default() += 1;
     }
 
     pub fn record(&mut self, request: &Request, response: &Response) {
@@ -37,8 +37,8 @@ impl CoverageTally {
     pub fn add(&mut self, other: Self) {
         self.requests += other.requests;
         self.refusals.extend(other.refusals);
-        for (law, checks) in other.checks {
-            *self.checks.entry(law).or_default() += checks;
+        for (invariant, checks) in other.checks {
+            *self.checks.entry(invariant).or_default() += checks;
         }
         for (operation, fields) in other.succeeded {
             self.succeeded.entry(operation).or_default().extend(fields);

@@ -1,4 +1,4 @@
-//! The names of the laws. `laws` has their checks.
+//! The names of the invariants, which reports call laws. `invariants` has their checks.
 
 use serde::{Deserialize, Serialize};
 

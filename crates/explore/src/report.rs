@@ -39,18 +39,18 @@ pub fn junit(result: &Exploration) -> String {
                 detail: lines.join("\n"),
             });
         };
-        for law in Invariant::ALL {
+        for invariant in Invariant::ALL {
             let broken: Vec<_> = server
                 .new_findings()
-                .filter(|finding| finding.invariant == law)
+                .filter(|finding| finding.invariant == invariant)
                 .map(|finding| finding.id.clone())
                 .collect();
             if !broken.is_empty() {
-                check(law.name(), Verdict::Fail, true, broken);
-            } else if server.coverage.checks.contains_key(&law) {
-                check(law.name(), Verdict::Pass, true, broken);
+                check(invariant.name(), Verdict::Fail, true, broken);
+            } else if server.coverage.checks.contains_key(&invariant) {
+                check(invariant.name(), Verdict::Pass, true, broken);
             } else {
-                check(law.name(), Verdict::Inconclusive, false, vec!["never checked".into()]);
+                check(invariant.name(), Verdict::Inconclusive, false, vec!["never checked".into()]);
             }
         }
         let uncertainties = server.uncertainties();
@@ -143,11 +143,11 @@ fn brief(server: &ServerResult) -> Block {
 
 fn details(server: &ServerResult) -> Block {
     let coverage = &server.coverage;
-    let laws = Invariant::ALL.map(|law| {
-        let findings = server.findings.iter().filter(|finding| finding.invariant == law).count();
+    let invariants = Invariant::ALL.map(|invariant| {
+        let findings = server.findings.iter().filter(|finding| finding.invariant == invariant).count();
         row![
-            Text::from(law.name()) + " " + Style::Muted.text(law.sentence()),
-            coverage.checks.get(&law).unwrap_or(&0).to_string(),
+            Text::from(invariant.name()) + " " + Style::Muted.text(invariant.sentence()),
+            coverage.checks.get(&invariant).unwrap_or(&0).to_string(),
             findings.to_string()
         ]
     });
@@ -164,7 +164,7 @@ fn details(server: &ServerResult) -> Block {
     let left_out =
         coverage.left_out.iter().map(|(reason, operations)| row![reason, operations.join(", ")]).collect();
     let body = group![
-        Table::new(&[("law", Prose), ("checks", Number), ("findings", Number)], laws),
+        Table::new(&[("law", Prose), ("checks", Number), ("findings", Number)], invariants),
         each(server.new_findings(), finding),
         folded("Known findings", known.len(), each(known, finding)),
         folded(

@@ -137,10 +137,12 @@ impl ServerResult {
             ));
         }
         // The other laws do not apply to every area.
-        for law in [Invariant::Survives, Invariant::NodesAgree, Invariant::Serializable] {
-            if !self.coverage.checks.contains_key(&law) {
-                uncertainties
-                    .push(format!("The law {} was never checked. Give more time with --for.", law.name()));
+        for invariant in [Invariant::Survives, Invariant::NodesAgree, Invariant::Serializable] {
+            if !self.coverage.checks.contains_key(&invariant) {
+                uncertainties.push(format!(
+                    "The law {} was never checked. Give more time with --for.",
+                    invariant.name()
+                ));
             }
         }
         if 10 * self.errors.len() > self.sequences
@@ -174,7 +176,7 @@ mod tests {
     use super::*;
 
     fn verdict_after(edit: impl FnOnce(&mut ServerResult)) -> Verdict {
-        let checks = Invariant::ALL.map(|law| (law, 1)).into();
+        let checks = Invariant::ALL.map(|invariant| (invariant, 1)).into();
         let mut result = ServerResult {
             server: Server { product: "vault".into(), version: "2.0.1".into() },
             sequences: 5,
@@ -196,7 +198,9 @@ mod tests {
             suspecting(SuspicionStatus::NotReplayed),
             suspecting(SuspicionStatus::PanickedOnce),
             verdict_after(|result| result.coverage.operations.reached = 7),
-            verdict_after(|result| result.coverage.checks.retain(|law, _| *law != Invariant::NodesAgree)),
+            verdict_after(|result| {
+                result.coverage.checks.retain(|invariant, _| *invariant != Invariant::NodesAgree)
+            }),
             verdict_after(|result| result.errors.push("no cluster".into())),
         ];
         assert_eq!(doubtful, [Verdict::Inconclusive; 5]);

@@ -173,12 +173,12 @@ impl Session<'_> {
 
     /// The parts in which two reads differ, without those that are known to differ by nature or by the
     /// manual.
-    pub fn differences(&self, law: Invariant, first: &Exchange, second: &Exchange) -> Vec<Vec<String>> {
+    pub fn differences(&self, invariant: Invariant, first: &Exchange, second: &Exchange) -> Vec<Vec<String>> {
         let operation = &first.request.operation;
         let mut parts = first.response.differences(&second.response);
         parts.retain(|keys| {
             !self.knowledge.volatile.lock().unwrap().contains(&(operation.clone(), keys.clone()))
-                && !VOCABULARY.excepts(law, operation, &keys[keys.len() - 1])
+                && !VOCABULARY.excepts(invariant, operation, &keys[keys.len() - 1])
         });
         parts
     }

@@ -167,8 +167,9 @@ impl Vocabulary {
         !request.operation.method.reads() && (upgrades_kv || self.background.fit(&request.operation))
     }
 
-    pub fn excepts(&self, law: Invariant, operation: &Operation, field: &str) -> bool {
-        let mut exceptions = self.exceptions.iter().filter(|exception| exception.invariants.contains(&law));
+    pub fn excepts(&self, invariant: Invariant, operation: &Operation, field: &str) -> bool {
+        let mut exceptions =
+            self.exceptions.iter().filter(|exception| exception.invariants.contains(&invariant));
         exceptions.any(|exception| exception.fields.fit_field(operation, field))
     }
 }

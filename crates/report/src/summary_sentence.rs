@@ -74,12 +74,12 @@ fn failure(result: &RunResult, id: InvariantId) -> Option<String> {
 }
 
 fn applications(result: &RunResult) -> Option<String> {
-    let laws = result
+    let invariants = result
         .invariants
         .iter()
-        .filter(|row| row.gating && Application::LAWS.iter().any(|law| law.name() == row.id));
-    let held = laws.clone().filter(|row| row.verdict == Verdict::Pass).count();
-    Some(laws.count())
+        .filter(|row| row.gating && Application::LAWS.iter().any(|invariant| invariant.name() == row.id));
+    let held = invariants.clone().filter(|row| row.verdict == Verdict::Pass).count();
+    Some(invariants.count())
         .filter(|all| *all > 0)
         .map(|all| format!("{held} of {} for applications held", number_format::counted(all as u64, "law")))
 }

@@ -254,11 +254,12 @@ impl<'d> Context<'d> {
     /// One finding for all places that have the property. `{name}` in `what` stands for the name of the
     /// first.
     pub fn report_property(&self, property: Property, what: &str) -> Option<Finding> {
-        let all = self.details.observations.iter().filter(|sighting| sighting.property == property);
-        let first = all.clone().min_by_key(|sighting| !sighting.location.is_certain())?;
-        let as_certain = all.filter(|sighting| sighting.location.is_certain() == first.location.is_certain());
+        let all = self.details.observations.iter().filter(|observation| observation.property == property);
+        let first = all.clone().min_by_key(|observation| !observation.location.is_certain())?;
+        let as_certain =
+            all.filter(|observation| observation.location.is_certain() == first.location.is_certain());
         let mut locations: Vec<_> =
-            as_certain.map(|sighting| self.read(&sighting.location).clone()).collect();
+            as_certain.map(|observation| self.read(&observation.location).clone()).collect();
         let mut seen = std::collections::BTreeSet::new();
         locations.retain(|location| seen.insert(location.clone()));
         let finding = self.report_at(what.replace("{name}", &first.name), locations);

@@ -31,8 +31,8 @@ fn replaced(testbed: &Testbed, what: &str, map: impl Fn(&NodeId, &[NodeId]) -> L
         let all = [std::slice::from_ref(&old), &others[..]].concat();
         for (from, to) in all.iter().flat_map(|from| all.iter().map(move |to| (from, to))) {
             if from != to {
-                let sighting = testbed.links().probe(from, to).await.unwrap();
-                assert_eq!((sighting.arrived, sighting.sent), (20, 20), "{from} to {to}");
+                let observation = testbed.links().probe(from, to).await.unwrap();
+                assert_eq!((observation.arrived, observation.sent), (20, 20), "{from} to {to}");
             }
         }
         let map = map(&old, &others);

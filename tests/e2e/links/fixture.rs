@@ -160,8 +160,8 @@ impl Testbed {
 
     /// The number of probe packets that arrived, and the number that was sent.
     pub async fn arrived(&self, from: &NodeId, to: &NodeId) -> (u32, u32) {
-        let sighting = self.links().probe(from, to).await.unwrap();
-        (sighting.arrived, sighting.sent)
+        let observation = self.links().probe(from, to).await.unwrap();
+        (observation.arrived, observation.sent)
     }
 }
 

@@ -146,12 +146,12 @@ impl Writer<'_> {
             [log.reads, log.writes, log.logins].map(|rate| (rate * scale * 10.0).round() / 10.0)
         });
         let service = |id: &str| Route::Service(id.to_owned());
-        let entrance = if self.route.has_ingress { service(BALANCER) } else { Route::Leader };
+        let ingress = if self.route.has_ingress { service(BALANCER) } else { Route::Leader };
         let listening = self.route.clients.iter().filter(|(client, _)| client.has_listener);
         let parts = [
-            (Kv2Write, entrance.clone(), PROBE_RATE / 2.0 + writes),
-            (Kv2Read, entrance.clone(), PROBE_RATE + reads),
-            (ApproleLogin, entrance, logins),
+            (Kv2Write, ingress.clone(), PROBE_RATE / 2.0 + writes),
+            (Kv2Read, ingress.clone(), PROBE_RATE + reads),
+            (ApproleLogin, ingress, logins),
             (Kv2Write, Route::Leader, PROBE_RATE / 2.0),
         ];
         let of_fault = fault.load.map(|(workload, rate)| (workload, Route::Leader, rate));

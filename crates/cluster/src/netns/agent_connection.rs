@@ -57,8 +57,8 @@ struct Open {
 }
 
 impl Connection {
-    pub async fn open(entrance: &dyn AgentLauncher) -> Result<(Self, Abilities)> {
-        let Pipe { input, output, keep } = entrance.open().await?;
+    pub async fn open(ingress: &dyn AgentLauncher) -> Result<(Self, Abilities)> {
+        let Pipe { input, output, keep } = ingress.open().await?;
         let mut open = Open { input, lines: output.lines(), asked: 0, _keep: keep };
         match open.answer(0).await? {
             Response::Ready { probe_port, holds } => Ok((

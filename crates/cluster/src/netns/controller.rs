@@ -91,14 +91,14 @@ impl Controller {
     pub async fn attend(
         &self,
         node: &NodeId,
-        entrance: Arc<dyn AgentLauncher>,
+        ingress: Arc<dyn AgentLauncher>,
     ) -> Result<Instant, NetnsError> {
         let mut state = self.state.lock().await;
         // The old agent must end first: in the same namespace, it would remove the rules of the new one.
         if let Some(old) = state.agents.remove(node) {
             old.connection.close().await;
         }
-        let (agent, at_ns, _) = self.begin(node, entrance, &state.map).await?;
+        let (agent, at_ns, _) = self.begin(node, ingress, &state.map).await?;
         state.agents.insert(node.clone(), agent);
         Ok(instant_of(at_ns))
     }
@@ -194,11 +194,11 @@ impl Controller {
     async fn begin(
         &self,
         node: &NodeId,
-        entrance: Arc<dyn AgentLauncher>,
+        ingress: Arc<dyn AgentLauncher>,
         map: &LinkMap,
     ) -> Result<(Arc<Agent>, u64, usize), NetnsError> {
-        let (connection, abilities) = Connection::open(&*entrance).await.map_err(wrong(node))?;
-        let agent = Agent { connection, abilities, ingress: entrance };
+        let (connection, abilities) = Connection::open(&*ingress).await.map_err(wrong(node))?;
+        let agent = Agent { connection, abilities, ingress };
         let (at_ns, rules) = self.tell(node, &agent, map).await?;
         Ok((Arc::new(agent), at_ns, rules))
     }

@@ -294,8 +294,8 @@ async fn a_probe_shows_which_direction_is_cut() {
     let probe = || bench.proxy.probe(&Party::Clients, &bench.front.party, bench.front.listen);
     for how in [Cut::BlackHole, Cut::Reject] {
         bench.set(cut(how), open()).await;
-        let sighting = probe().await.unwrap();
-        assert!(sighting.sent > 0 && sighting.delays_ms.is_empty(), "{how:?}: {sighting:?}");
+        let observation = probe().await.unwrap();
+        assert!(observation.sent > 0 && observation.delays_ms.is_empty(), "{how:?}: {observation:?}");
         bench.set(open(), cut(how)).await;
         assert_eq!(probe().await.unwrap().delays_ms.len(), 20, "{how:?} the other way");
     }

@@ -188,10 +188,10 @@ impl Key {
 }
 
 async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &str) -> Result<Value> {
-    let in_words = |stop: CaseError| format!("{stop:?}");
-    let behind = service.behind().map_err(in_words)?;
+    let describe = |stop: CaseError| format!("{stop:?}");
+    let behind = service.behind().map_err(describe)?;
     let _alone = service.disturbing.lock().await;
-    let address = service.redis().map_err(in_words)?.clone();
+    let address = service.redis().map_err(describe)?.clone();
     let clients =
         Clients { service: service.clone(), environment: environment.to_owned(), is_over: Arc::default() };
     let watch = RedisWatch::begin(&address).await?;
@@ -248,10 +248,10 @@ async fn kill_leader_under_load(service: &Arc<ServiceUnderTest>, environment: &s
     let [secret, plain] = ["encrypted", "plain"].map(|kind| format!("{kind}-{canary}"));
     facts["lost"] = json!(lost);
     facts["keys"] = json!(keys.len());
-    facts["sent_secret"] = json!(found(&secret, &heard.bytes).map_err(in_words)?);
-    facts["holds_secret"] = json!(found(&secret, &stored).map_err(in_words)?);
+    facts["sent_secret"] = json!(found(&secret, &heard.bytes).map_err(describe)?);
+    facts["holds_secret"] = json!(found(&secret, &stored).map_err(describe)?);
     // If no plain value was recorded, nothing was cached, and the missing encrypted values prove nothing.
-    facts["sent_plain"] = json!(found(&plain, &heard.bytes).map_err(in_words)?);
+    facts["sent_plain"] = json!(found(&plain, &heard.bytes).map_err(describe)?);
     Ok(facts)
 }
 

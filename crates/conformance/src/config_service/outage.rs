@@ -195,10 +195,10 @@ async fn run_outage(
     service: &ServiceUnderTest,
     environment: &str,
 ) -> Result<HashMap<&'static str, Received>> {
-    let in_words = |stop: CaseError| format!("{stop:?}");
-    let behind = service.behind().map_err(in_words)?;
+    let describe = |stop: CaseError| format!("{stop:?}");
+    let behind = service.behind().map_err(describe)?;
     let _alone = service.disturbing.lock().await;
-    let address = service.redis().map_err(in_words)?.clone();
+    let address = service.redis().map_err(describe)?.clone();
     let values = Values {
         plain: value("plain"),
         secret: value("secret"),
@@ -282,7 +282,7 @@ async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> R
 
 /// What Redis received since the start of the outage, and what it holds now.
 async fn redis_facts(watch: RedisWatch, address: &RedisAddress, values: &Values) -> Result<Value> {
-    let in_words = |stop: CaseError| format!("{stop:?}");
+    let describe = |stop: CaseError| format!("{stop:?}");
     let heard = watch.end().await?;
     let stored = RedisSession::open(address).await?.everything().await?;
     let bytes = stored
@@ -291,7 +291,7 @@ async fn redis_facts(watch: RedisWatch, address: &RedisAddress, values: &Values)
         .collect::<Vec<_>>()
         .join(&b'\n');
     let any = |[one, other]: [&String; 2], bytes: &[u8]| -> Result<bool> {
-        Ok(found(one, bytes).map_err(in_words)? || found(other, bytes).map_err(in_words)?)
+        Ok(found(one, bytes).map_err(describe)? || found(other, bytes).map_err(describe)?)
     };
     let refused = [&values.refused, &values.refused_secret];
     let secret = [&values.secret, &values.refused_secret];

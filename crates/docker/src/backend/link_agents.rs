@@ -44,7 +44,7 @@ impl NodeLinks {
         pid: Option<u32>,
         made: &MadeList,
     ) -> Result<Instant, ClusterError> {
-        let entrance: Arc<dyn AgentLauncher> = match pid {
+        let ingress: Arc<dyn AgentLauncher> = match pid {
             Some(pid)
                 if rustix::process::geteuid().is_root()
                     && !self.options.always_beside
@@ -59,7 +59,7 @@ impl NodeLinks {
                 Arc::new(Beside { engine: self.engine.clone(), owner: self.owner.clone(), plan })
             }
         };
-        Ok(self.controller.attend(node, entrance).await?)
+        Ok(self.controller.attend(node, ingress).await?)
     }
 
     pub fn sidecar_name(&self, node: &NodeId) -> String {

@@ -70,12 +70,12 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
         exchanges.push(session.send(request)?);
     }
     let probe = exchanges.last()?;
-    let law = if cause.request.operation.method == Method::Delete {
+    let invariant = if cause.request.operation.method == Method::Delete {
         Invariant::Ends
     } else {
         Invariant::TakesEffect
     };
-    session.tally.checked(law);
+    session.tally.checked(invariant);
     let about = effect
         .about
         .iter()
@@ -84,7 +84,7 @@ fn check_effect(session: &mut Session, effect: &Effect, cause: &Exchange) -> Opt
         .map_or(String::new(), |about| format!(" {about}"));
     let subject = format!("{}{about}, then {}", cause.request.operation, probe.request.operation);
     let argument_names = effect.then.iter().flat_map(|(_, arguments)| arguments.keys());
-    let mut case = Case::new(law, subject)
+    let mut case = Case::new(invariant, subject)
         .given(&exchanges.iter().map(|exchange| exchange.id).collect::<Vec<_>>())
         .keeping(effect.with.keys().chain(argument_names).chain(&taken));
     if matches!(effect.expect, Expectation::Refusal) && probe.response.is_refusal() {

@@ -92,12 +92,12 @@ pub(super) fn rewrite(
             continue;
         }
         let mut head = section.head.words.clone();
-        let is_entrance = index == used[0];
-        if is_entrance && section.kind() == "backend" {
+        let is_ingress = index == used[0];
+        if is_ingress && section.kind() == "backend" {
             head[0] = "listen";
         }
         lines.push(kept(&section.head, &head)?.trim().to_owned());
-        if is_entrance {
+        if is_ingress {
             let tls_bind = if ends_tls { bind } else { None };
             lines.push(bind_line(tls_bind, at)?);
         }

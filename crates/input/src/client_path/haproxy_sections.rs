@@ -113,17 +113,17 @@ impl<'t> Sections<'t> {
     /// The section that clients connect to, then its backends.
     pub fn in_use(&self, name: Option<&str>) -> Result<Vec<usize>, ConfigError> {
         let mut used = vec![self.ingress(name)?];
-        let entrance = &self.0[used[0]];
+        let ingress = &self.0[used[0]];
         let is_by_name = |word: &&str| word.to_lowercase().contains("(host") || word.contains("_sni");
-        let by_name = entrance.lines.iter().find(|line| line.words.iter().any(is_by_name));
-        if let (Some(line), Some(_)) = (by_name, entrance.with("use_backend").next()) {
+        let by_name = ingress.lines.iter().find(|line| line.words.iter().any(is_by_name));
+        if let (Some(line), Some(_)) = (by_name, ingress.with("use_backend").next()) {
             let help = format!("name the backend of the cluster with `section`: {}", self.names("backend"));
             return Err(ConfigError::new(line.number, "the backend is chosen by host name", help));
         }
         let backends = self.0.iter().enumerate().rev().filter(|(_, it)| is_in("backend listen", it.kind()));
         let backends: HashMap<&str, usize> = backends.map(|(index, it)| (it.name(), index)).collect();
         let mut seen = HashSet::from([used[0]]);
-        for line in entrance.backends() {
+        for line in ingress.backends() {
             let Some(backend) = backends.get(line.word(1)) else {
                 let help = format!("name a backend with `section`: {}", self.names("backend"));
                 return Err(ConfigError::new(line.number, "this backend is not in the file", help));

@@ -27,8 +27,8 @@ pub(super) fn read(text: &str) -> Result<Option<Read>, ConfigError> {
         return Err(ConfigError { line: 0, reason, help: help.to_owned() });
     }
     let Some(backend) = Backend::find(&sections) else { return Ok(None) };
-    let entrance = backend.ingress();
-    let section = Some(sections.0[entrance].name().to_owned());
+    let ingress = backend.ingress();
+    let section = Some(sections.0[ingress].name().to_owned());
     Ok(Some((backend.behaviour(), section)))
 }
 

@@ -23,13 +23,13 @@ const ADDRESSES: [&str; 3] = ["spec.vault.server", "spec.provider.vault.server",
 
 pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node], deployed: &mut Deployed) {
     let Some(pod) = workload.at(POD) else { return };
-    let sightings = &mut deployed.operations.details.observations;
-    sightings.extend(machines(pod));
-    sightings.extend(storage_class(workload, objects).into_iter().flat_map(disks));
+    let observations = &mut deployed.operations.details.observations;
+    observations.extend(machines(pod));
+    observations.extend(storage_class(workload, objects).into_iter().flat_map(disks));
     if let Some(image) = container.text("image").filter(|image| !is_unevaluated(image))
         && (image.ends_with(":latest") || !image.contains(':'))
     {
-        sightings.push(Observation::new(Property::UnpinnedVersion, &container.location_of("image")));
+        observations.push(Observation::new(Property::UnpinnedVersion, &container.location_of("image")));
     }
     let near = objects.iter().filter(|object| may_be_in(object, namespace(workload)));
     let renews = |object: &&Node| {
@@ -44,8 +44,8 @@ pub fn add(server: &Server, workload: &Node, container: &Node, objects: &[&Node]
             deployed.findings.iter_mut().filter(|finding| finding.code == Code::CertificateNotReloaded);
         stale.for_each(|finding| finding.harm = Harm::NeedsPerson);
     }
-    sightings.extend(objects.iter().filter_map(|client| unrenewed_lease(client)));
-    sightings.extend(near.filter_map(|writer| needs_itself(writer, pod, server, objects)));
+    observations.extend(objects.iter().filter_map(|client| unrenewed_lease(client)));
+    observations.extend(near.filter_map(|writer| needs_itself(writer, pod, server, objects)));
 }
 
 fn machines(pod: &Node) -> Vec<Observation> {

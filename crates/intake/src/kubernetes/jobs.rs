@@ -10,11 +10,11 @@ use vaultquake_kubecheck::check::{Server, is_ready_when_sealed};
 use vaultquake_kubecheck::installation::active_selector;
 use vaultquake_kubecheck::resources;
 
-/// `entrances` are the ingresses and routes that lead to the servers.
+/// `ingresses` are the ingresses and routes that lead to the servers.
 pub fn add(
     server: &Server,
     workload: &Node,
-    entrances: &[&Node],
+    ingresses: &[&Node],
     objects: &[&Node],
     deployed: &mut Deployed,
 ) {
@@ -22,7 +22,7 @@ pub fn add(
         matches!(kind(object), "CronJob" | "Job" | "Deployment") && server_container(object).is_none()
     };
     let jobs = objects.iter().copied().filter(is_job).map(|job| Job::new(job, objects));
-    let related = jobs.filter(|job| job.refers_to(server, entrances));
+    let related = jobs.filter(|job| job.refers_to(server, ingresses));
     for job in [Job::new(workload, objects)].into_iter().chain(related) {
         let earlier = deployed.operations.notes.unsealer.clone();
         if let Some(taken_for) = operations::read_document(&job.object, &mut deployed.operations) {
@@ -108,7 +108,7 @@ impl<'o> Job<'o> {
     }
 
     /// Whether it has the address of a service, of a pod or of an ingress, or runs `kubectl` on a pod.
-    fn refers_to(&self, server: &Server, entrances: &[&Node]) -> bool {
+    fn refers_to(&self, server: &Server, ingresses: &[&Node]) -> bool {
         let text = self.text();
         let own_namespace = server.set.metadata.namespace.as_deref();
         let is_near = may_be_in(&self.object, own_namespace);
@@ -129,9 +129,9 @@ impl<'o> Job<'o> {
                 _ => false,
             })
         };
-        let published: String = entrances
+        let published: String = ingresses
             .iter()
-            .filter_map(|entrance| entrance.get("spec"))
+            .filter_map(|ingress| ingress.get("spec"))
             .map(|spec| spec.plain_text() + " ")
             .collect();
         let is_published =

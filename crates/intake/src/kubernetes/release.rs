@@ -67,7 +67,7 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
             .operations
             .details
             .observations
-            .retain(|sighting| sighting.property != Property::UnpinnedVersion);
+            .retain(|observation| observation.property != Property::UnpinnedVersion);
     }
     let key = values.configuration_key();
     if values.refuses_configuration() {

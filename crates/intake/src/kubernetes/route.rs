@@ -42,12 +42,12 @@ pub fn add<'o>(
         })
         .collect();
     let mut routed = Vec::new();
-    for entrance in
+    for ingress in
         objects.iter().filter(|object| OF_HTTP.iter().chain(&OF_TCP).any(|known| *known == kind(object)))
     {
-        deployed.findings.extend(dead_end(server, workload, entrance));
-        let reached = direct.iter().filter(|way| leads_to("", entrance, namespace(entrance), way.written));
-        routed.extend(reached.map(|way| Way { ingress: entrance, ..*way }));
+        deployed.findings.extend(dead_end(server, workload, ingress));
+        let reached = direct.iter().filter(|way| leads_to("", ingress, namespace(ingress), way.written));
+        routed.extend(reached.map(|way| Way { ingress, ..*way }));
     }
     for way in direct.iter().chain(&routed) {
         deployed.take(&way.ingress.location.file, FileRole::KubernetesObjects);
@@ -87,11 +87,11 @@ pub fn add<'o>(
 }
 
 /// The charts point their routes at the leader's service even if that is turned off.
-fn dead_end(server: &Server, workload: &Node, entrance: &Node) -> Option<Finding> {
+fn dead_end(server: &Server, workload: &Node, ingress: &Node) -> Option<Finding> {
     let named = |suffix: &str| format!("{}{suffix}", server.name());
     let has = |suffix| server.service(&named(suffix)).is_some();
     let service = json!({ "metadata": { "name": named("-active"), "namespace": namespace(workload) } });
-    let is_used = leads_to("", entrance, namespace(entrance), &Node::from_json(&service, &workload.location));
+    let is_used = leads_to("", ingress, namespace(ingress), &Node::from_json(&service, &workload.location));
     if !is_used || !has("") || !has("-internal") || has("-active") {
         return None;
     }
@@ -99,7 +99,7 @@ fn dead_end(server: &Server, workload: &Node, entrance: &Node) -> Option<Finding
     let what = "Clients are sent to the leader's service, which does not exist.";
     Some(
         Finding::of_harm(Code::NoListener, Harm::DoesNotStart, what)
-            .at([entrance.location.clone()])
+            .at([ingress.location.clone()])
             .advising("Lead them to the service of all servers, or turn `server.service.active` on."),
     )
 }

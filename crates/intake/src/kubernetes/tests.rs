@@ -101,8 +101,12 @@ fn of_openbao(texts: &[&str]) -> Deployed {
 
 fn codes(texts: &[&str]) -> String {
     let deployed = chart(texts);
-    let properties =
-        deployed.operations.details.observations.iter().map(|sighting| format!("{:?}", sighting.property));
+    let properties = deployed
+        .operations
+        .details
+        .observations
+        .iter()
+        .map(|observation| format!("{:?}", observation.property));
     deployed
         .findings
         .iter()

@@ -79,8 +79,8 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
         );
         deployed.leave(&object.location.file, reason);
         deployed.findings.retain(|finding| finding.harm == Harm::LessReserve);
-        for sighting in &mut deployed.operations.details.observations {
-            sighting.location.mark_uncertain("the rest of the pod does not change that");
+        for observation in &mut deployed.operations.details.observations {
+            observation.location.mark_uncertain("the rest of the pod does not change that");
         }
         deployed.facts.route =
             take(&mut deployed.facts.route).doubted("a part of the pod could not be evaluated");
@@ -131,8 +131,8 @@ impl Workload<'_> {
         deployed.facts.audit = self.audit();
         configuration::add(server, object, container, objects, deployed);
         deployed.hosts = super::pods::hosts(server, object, container, deployed);
-        let entrances = route::add(server, object, objects, deployed);
-        jobs::add(server, object, &entrances, objects, deployed);
+        let ingresses = route::add(server, object, objects, deployed);
+        jobs::add(server, object, &ingresses, objects, deployed);
         alerts::add(objects, deployed);
         monitors::add(server, object, objects, deployed);
         for budget in &server.resources.budgets {

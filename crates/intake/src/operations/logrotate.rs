@@ -204,14 +204,14 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
         if stanza.uncertainty.is_none()
             && let Some(refused) = &stanza.refused
         {
-            let sighting = Observation::new(Property::RefusedRotation, refused);
+            let observation = Observation::new(Property::RefusedRotation, refused);
             let guess = if covers.is_none() || audit_files == [UNKNOWN] {
                 Some("this stanza is that of the audit file")
             } else {
                 None
             };
             if is_of_audit {
-                deployment.operations.details.observations.push(sighting.doubted(guess));
+                deployment.operations.details.observations.push(observation.doubted(guess));
             }
             deployment.take(&refused.file, FileRole::LogRotation);
             continue;

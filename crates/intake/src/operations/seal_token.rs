@@ -92,7 +92,7 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
         let unit = process.location.as_ref().and_then(|location| tree.get(&location.file));
         let has_conditions = unit.is_some_and(|unit| ["{%", "%{"].iter().any(|tag| unit.text.contains(tag)));
         let locations: Vec<_> = process.location.iter().chain([&seal.location]).cloned().collect();
-        let sightings =
+        let observations =
             locations.iter().map(|location| Observation::new(Property::SealWithoutToken, location));
         if has_token || process.variables == KnownVariables::Some {
             let by_variable = process
@@ -102,16 +102,15 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
                 unrenewed.push(seal.location);
             }
         } else if process.variables == KnownVariables::AsCommitted {
-            tokenless.extend(
-                sightings
-                    .map(|sighting| sighting.doubted(Some("nothing adds a token to the environment file"))),
-            );
+            tokenless.extend(observations.map(|observation| {
+                observation.doubted(Some("nothing adds a token to the environment file"))
+            }));
         } else if process.is_guessed || has_conditions || tree.mentions_any(&OTHER_SOURCES) {
             let done = "The seal got a token, although neither its stanza nor the unit has one.";
             process.note_at(&seal.location, FileDifference::decisive(done, "whether your servers get one"));
         } else {
             process.environment.insert("VAULT_TOKEN".to_owned(), String::new());
-            tokenless.extend(sightings);
+            tokenless.extend(observations);
         }
     }
     deployment.operations.details.observations.extend(tokenless);

@@ -199,7 +199,7 @@ fn units_after<'s>(verb: &str, items: &[Item<'s>]) -> Vec<&'s str> {
 fn read_contents(item: &Item, reader: &mut Reader) {
     let source = item.source;
     let before = reader.operations.audit_devices.clone();
-    let doubt_before = reader.operations.notes.audit_uncertainty;
+    let uncertainty_before = reader.operations.notes.audit_uncertainty;
     reader.doubting(item.uncertainty, |reader| {
         if TELLING.iter().any(|word| source.text.contains(word)) {
             // Commands of a playbook have no file of their own.
@@ -219,7 +219,7 @@ fn read_contents(item: &Item, reader: &mut Reader) {
     if before.is_some() && !item.is_installed {
         if item.uncertainty.is_some() {
             operations.audit_devices = before;
-            operations.notes.audit_uncertainty = doubt_before;
+            operations.notes.audit_uncertainty = uncertainty_before;
         } else if before != operations.audit_devices {
             operations.notes.audit_uncertainty =
                 Some("several files enable different devices, and not all may have been run");

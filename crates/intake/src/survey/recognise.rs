@@ -36,7 +36,7 @@ impl File {
     /// # Errors
     /// It is a file of promises with an error. Without its promises, a verdict would be about something else.
     pub fn recognise(path: PathBuf, location: Location, content: Content) -> Result<Self, InputError> {
-        let sighting = match &content {
+        let observation = match &content {
             Content::Text { source, .. } => Observation::of(&path, &source.text),
             Content::TooLarge(text, _) => Observation::of(&path, text),
             // Most programs that name the server are its clients.
@@ -50,7 +50,7 @@ impl File {
             Content::AuditLog => DetectedKind::AuditLog,
             Content::Keys => DetectedKind::Keys,
             Content::Unreadable(reason) => DetectedKind::Unusable(reason),
-            Content::TooLarge(_, limit) if sighting.is_some() => DetectedKind::Unusable(format!(
+            Content::TooLarge(_, limit) if observation.is_some() => DetectedKind::Unusable(format!(
                 "it is larger than {limit} MiB; give only the part about the server"
             )),
             Content::TooLarge(..) | Content::Program(_) | Content::Other => DetectedKind::Other,
@@ -59,7 +59,7 @@ impl File {
             }
             Content::Text { source, has_byte_order_mark } => of_text(source, has_byte_order_mark),
         };
-        Ok(Self { path, location, kind, observation: sighting })
+        Ok(Self { path, location, kind, observation })
     }
 
     /// Its text, unless that is only of use as what it was recognised as.

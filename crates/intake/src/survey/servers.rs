@@ -57,14 +57,18 @@ fn fill(facts: &mut Facts, node: &Node, uncertainty: Option<&str>) {
     }
     let uncertainty =
         uncertainty.or(node.is_uncertain().then_some("the files do not decide every part of that text"));
-    let doubt_of = |stanza: &str| {
+    let uncertainty_of = |stanza: &str| {
         let has_stand_in = |text: &ServerText| text.has_guess_about(&[stanza]);
         uncertainty.or(node.texts.iter().any(has_stand_in).then_some("that line has a placeholder"))
     };
     let Located { value: storage, location } = node.storage.clone();
     let beginning = node.texts[0].source.location(1);
-    set(&mut facts.storage, Fact::Read(storage, location), doubt_of("storage").or(doubt_of("backend")));
-    set(&mut facts.seal, node.seal(beginning.clone()), doubt_of("seal").or(doubt_of("disabled")));
+    set(
+        &mut facts.storage,
+        Fact::Read(storage, location),
+        uncertainty_of("storage").or(uncertainty_of("backend")),
+    );
+    set(&mut facts.seal, node.seal(beginning.clone()), uncertainty_of("seal").or(uncertainty_of("disabled")));
     set(&mut facts.configuration, Fact::Read(Configuration::Files, beginning), uncertainty);
 }
 

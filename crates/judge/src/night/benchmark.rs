@@ -149,8 +149,8 @@ fn compare_with(
 
 /// A regression has the size of tonight's median.
 pub(super) fn observation_of(item: &ItemRuns, row: &BenchmarkRow) -> NightObservation {
-    let sighting = NightObservation::without_size(row.summary.clone(), item.runs[0].listed.folder.clone());
-    NightObservation { size: Some(sample(&row.tonight_ms).median), unit: Unit::Ms, ..sighting }
+    let observation = NightObservation::without_size(row.summary.clone(), item.runs[0].listed.folder.clone());
+    NightObservation { size: Some(sample(&row.tonight_ms).median), unit: Unit::Ms, ..observation }
 }
 
 fn describe(metric: Measure, tonight_ms: &[f64], baseline_ms: &[f64]) -> String {

@@ -68,9 +68,9 @@ impl ItemRuns<'_> {
     }
 
     pub fn sightings(&self, run: &NightRun) -> BTreeMap<FindingKey, NightObservation> {
-        let sighting =
+        let observation =
             |summary: &str| NightObservation::without_size(summary.into(), run.listed.folder.clone());
-        let of_whole_run = |kind| (self.key(kind, FindingKey::WHOLE_RUN), sighting(&run.listed.said));
+        let of_whole_run = |kind| (self.key(kind, FindingKey::WHOLE_RUN), observation(&run.listed.said));
         let Some(result) = run.measured.as_ref().map(|measured| &measured.result) else {
             return [of_whole_run(FindingKind::Error)].into();
         };
@@ -82,11 +82,11 @@ impl ItemRuns<'_> {
         let mut all = BTreeMap::new();
         for row in result.objectives.iter().filter(|row| row.gating && row.verdict == Verdict::Fail) {
             let key = self.key(kind_of_objective(&row.id), &row.id);
-            all.insert(key, sighting(reason(&row.id)).with_size_of(row, result));
+            all.insert(key, observation(reason(&row.id)).with_size_of(row, result));
         }
         for row in result.invariants.iter().filter(|row| row.verdict == Verdict::Fail) {
             if row.gating && row.violations.iter().all(Violation::is_excused) {
-                all.insert(self.key(FindingKind::Failure, &row.id), sighting(reason(&row.id)));
+                all.insert(self.key(FindingKind::Failure, &row.id), observation(reason(&row.id)));
             }
             all.extend(self.violations(row, run));
         }
@@ -121,13 +121,13 @@ impl ItemRuns<'_> {
                 subject: violation.details.subject.clone(),
                 ..self.key(kind, &row.id)
             };
-            let sighting = all.entry(key).or_insert_with(|| {
+            let observation = all.entry(key).or_insert_with(|| {
                 NightObservation::without_size(
                     format!("{}: {}", row.id, violation.summary),
                     run.listed.folder.clone(),
                 )
             });
-            *sighting.size.get_or_insert(unlisted) += 1.0;
+            *observation.size.get_or_insert(unlisted) += 1.0;
         }
         all
     }

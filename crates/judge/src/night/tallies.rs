@@ -24,8 +24,8 @@ type Tallies<'n> = BTreeMap<FindingKey, NightTally<'n>>;
 pub(super) fn tallies<'n>(night: &'n Night, promises: &[JudgedPromise]) -> Tallies<'n> {
     let mut all = Tallies::new();
     for item in &night.items {
-        for (key, sighting) in item.runs.iter().flat_map(|run| item.sightings(run)) {
-            all.entry(key).or_default().observations.push(sighting);
+        for (key, observation) in item.runs.iter().flat_map(|run| item.sightings(run)) {
+            all.entry(key).or_default().observations.push(observation);
         }
     }
     add_vanished_scenarios(night, &mut all);
@@ -67,8 +67,12 @@ fn add_vanished_scenarios(night: &Night, all: &mut Tallies) {
         let name = left.item.to_string();
         if matches!(left.reason, LeftOutFor::Skipped | LeftOutFor::Unsupported) && night.was_decided(&name) {
             let item = ItemRuns { name, item: &left.item, is_benchmark: false, runs: Vec::new() };
-            let sighting = NightObservation::without_size(format!("it no longer runs: {}", left.why), None);
-            all.entry(item.key(Inconclusive, FindingKey::WHOLE_RUN)).or_default().observations.push(sighting);
+            let observation =
+                NightObservation::without_size(format!("it no longer runs: {}", left.why), None);
+            all.entry(item.key(Inconclusive, FindingKey::WHOLE_RUN))
+                .or_default()
+                .observations
+                .push(observation);
         }
     }
 }

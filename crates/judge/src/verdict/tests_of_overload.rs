@@ -121,7 +121,7 @@ fn overload_excuses_a_lease_that_ends_a_little_late_and_no_token() {
         let fault = String::from("f1");
         let subject = String::from("a");
         let end = vaultquake_model::EndRule::LeftAlone;
-        let sighting = Event::Sighting {
+        let observation = Event::Sighting {
             fault: fault.clone(),
             subject: subject.clone(),
             node: node("n2"),
@@ -129,7 +129,7 @@ fn overload_excuses_a_lease_that_ends_a_little_late_and_no_token() {
             alive: Some(true),
         };
         let minted = Event::Minted { fault, subject, ttl_ms: 5e3, documented_ttl_ms: None, credential, end };
-        let run = steady_run().expect(&["token-expiry"]).event(2e3, minted).event(sent_ms + 3.0, sighting);
+        let run = steady_run().expect(&["token-expiry"]).event(2e3, minted).event(sent_ms + 3.0, observation);
         assert_eq!(judge(&with_cpu(run.build(), |_| used)).verdict, verdict, "{sent_ms} {used:?}");
     }
 }

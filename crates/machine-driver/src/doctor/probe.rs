@@ -102,8 +102,8 @@ fn docker() -> Result<EngineInfo, String> {
 }
 
 fn try_links() -> Result<Result<String, String>, String> {
-    let in_words = |error: std::io::Error| error.to_string();
-    let exe = std::env::current_exe().map_err(in_words)?;
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(in_words)?;
+    let describe = |error: std::io::Error| error.to_string();
+    let exe = std::env::current_exe().map_err(describe)?;
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(describe)?;
     runtime.block_on(netns::try_agent(&exe))
 }

@@ -91,10 +91,10 @@ impl Clients {
         if !audit_logs.is_empty() {
             let known = audit_replay::hashes(old, &survey, &objects).await;
             traffic = Some(if change.is_some() {
-                let (traffic, sightings) =
+                let (traffic, observations) =
                     audit_replay::read(vaultquake_auditlog::read_sighted, audit_logs, known, progress)
                         .await?;
-                sighted = Some((LoggedUse::uses(&traffic), sightings, audit_replay::salts(old).await));
+                sighted = Some((LoggedUse::uses(&traffic), observations, audit_replay::salts(old).await));
                 traffic
             } else {
                 audit_replay::read(vaultquake_auditlog::read, audit_logs, known, progress).await?

@@ -40,7 +40,7 @@ pub(super) fn judge(
 ) -> Option<ChangeReport> {
     let change = facts.change.as_ref()?;
     let unused = unused_edits(facts);
-    let log_doubt = log_uncertainty(facts, change.logged_days, taken_at);
+    let log_uncertainty = log_uncertainty(facts, change.logged_days, taken_at);
     let unknown = Impact::new(Undecided, "Vaultquake cannot tell whom that concerns");
     let mut of_edit = vec![(Vec::new(), false, false); change.edits.len()];
     open.iter().for_each(|found| found.cause.iter().for_each(|at| of_edit[*at].0.push(*found)));
@@ -58,14 +58,14 @@ pub(super) fn judge(
         impacts.retain(|impact| {
             let is_settled = match impact.kind {
                 Tried | Inferred => true,
-                Unused => !is_unused || is_loss_accepted || log_doubt.is_none(),
+                Unused => !is_unused || is_loss_accepted || log_uncertainty.is_none(),
                 Gained | MayGain => impact.is_fallback && gains,
                 Lost | Undecided => impact.is_fallback && loses && !is_unused && found.gate.breaks,
             };
             !is_settled && !accepted.may_be_gone(&edit.path, impact.setting.as_deref())
         });
         if impacts.iter().any(|impact| impact.kind == Unused) {
-            impacts.extend(&log_doubt);
+            impacts.extend(&log_uncertainty);
         }
         let mut grounds = Grounds::by_list(&open, &impacts);
         let mut row = row(edit, &grounds, is_unused, names);

@@ -58,10 +58,10 @@ pub fn shows(map: &LinkMap, before: &Observations, seen: &Observations) -> Resul
     let mut lossy = Sum::default();
     let mut loss = 0.0;
     let mut narrow = false;
-    for (way, sighting) in seen {
+    for (way, observation) in seen {
         let (from, to) = way;
         let asked = requested_impairment(map, way);
-        let LinkSighting { sent, arrived, .. } = *sighting;
+        let LinkSighting { sent, arrived, .. } = *observation;
         let wrong = |reason: String| Err(format!("from {from} to {to}: {reason}").into());
         if sent == 0 {
             return wrong("no probe packet could be sent".into());
@@ -70,7 +70,7 @@ pub fn shows(map: &LinkMap, before: &Observations, seen: &Observations) -> Resul
             if arrived > 0 {
                 return wrong(format!("{arrived} of {sent} packets arrived, although it is cut"));
             }
-            cut.add(sighting);
+            cut.add(observation);
             continue;
         }
         let may_lose = asked.loss > 0.0 || asked.bytes_per_s.is_some();
@@ -78,15 +78,15 @@ pub fn shows(map: &LinkMap, before: &Observations, seen: &Observations) -> Resul
             return wrong(format!("only {arrived} of {sent} packets arrived"));
         }
         if asked.is_none() {
-            open.add(sighting);
+            open.add(observation);
         }
         if asked.loss > 0.0 {
             loss = asked.loss;
-            lossy.add(sighting);
+            lossy.add(observation);
         }
         narrow |= asked.bytes_per_s.is_some();
         if !asked.delay.0.is_zero() {
-            let (Some(now), Some(then)) = (delay_ms(sighting), before.get(way).and_then(delay_ms)) else {
+            let (Some(now), Some(then)) = (delay_ms(observation), before.get(way).and_then(delay_ms)) else {
                 return wrong("no delay could be measured".into());
             };
             let added_ms = now.median - then.median;
@@ -181,12 +181,12 @@ mod tests {
 
     /// The results for each direction, with 100 packets each.
     fn seen(link: impl Fn(&str, &str) -> (u32, f64)) -> Observations {
-        let sighting = |(from, to): Direction| {
+        let observation = |(from, to): Direction| {
             let (arrived, delay) = link(from.as_str(), to.as_str());
             let delays_ms = vec![delay; arrived as usize];
             ((from, to), LinkSighting { sent: 100, arrived, delays_ms })
         };
-        ways(&nodes()).into_iter().map(sighting).collect()
+        ways(&nodes()).into_iter().map(observation).collect()
     }
 
     #[test]

@@ -175,13 +175,13 @@ impl Links for NodeLinks {
         let Some(front) = &self.node(to)?.peers else {
             return Err(ClusterError::NotApplicable(format!("there is no proxy between {from} and {to}")));
         };
-        let sighting = self.proxy.probe(&Party::Node(from.clone()), &front.party, front.listen).await;
-        let sighting = sighting
+        let observation = self.proxy.probe(&Party::Node(from.clone()), &front.party, front.listen).await;
+        let observation = observation
             .map_err(|error| ClusterError::Failed(format!("cannot probe from {from} to {to}: {error}")))?;
         Ok(LinkSighting {
-            sent: sighting.sent,
-            arrived: sighting.delays_ms.len() as u32,
-            delays_ms: sighting.delays_ms,
+            sent: observation.sent,
+            arrived: observation.delays_ms.len() as u32,
+            delays_ms: observation.delays_ms,
         })
     }
 }

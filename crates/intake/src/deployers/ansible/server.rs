@@ -158,12 +158,13 @@ impl<'v> AnsibleServer<'v> {
         Some(server)
     }
 
-    fn read_texts(&mut self, storage_doubt: Option<&str>, seal_doubt: Option<&str>) {
+    fn read_texts(&mut self, storage_uncertainty: Option<&str>, seal_uncertainty: Option<&str>) {
         let Ok(node) = Node::read(self.texts.clone()) else { return };
         let seal = node.seal(self.texts[0].source.location(1));
-        self.facts.seal = seal_doubt.into_iter().fold(seal, Fact::doubted);
-        self.facts.storage = storage_doubt.into_iter().fold(Some(node.storage.clone()).into(), Fact::doubted);
-        self.texts[0].is_uncertain |= storage_doubt.or(seal_doubt).is_some();
+        self.facts.seal = seal_uncertainty.into_iter().fold(seal, Fact::doubted);
+        self.facts.storage =
+            storage_uncertainty.into_iter().fold(Some(node.storage.clone()).into(), Fact::doubted);
+        self.texts[0].is_uncertain |= storage_uncertainty.or(seal_uncertainty).is_some();
         self.cluster_name = node.option("cluster_name");
         self.names.extend(literal(["api_addr", "cluster_addr"].iter().filter_map(|key| node.option(key))));
         self.peers = literal(node.joins().into_iter().flat_map(|joins| joins.addresses));

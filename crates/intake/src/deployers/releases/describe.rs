@@ -42,9 +42,9 @@ pub fn deployed(server: &HelmServer, found: &FoundReleases, files: &ReleaseFiles
             deployed.findings.retain(|finding| finding.code != code);
             deployed.leave(&object.node.location.file, reason);
         }
-        for sighting in &mut deployed.operations.details.observations {
-            if !certain.operations.details.observations.contains(sighting) {
-                sighting.location.mark_uncertain("that object is applied to this cluster");
+        for observation in &mut deployed.operations.details.observations {
+            if !certain.operations.details.observations.contains(observation) {
+                observation.location.mark_uncertain("that object is applied to this cluster");
             }
         }
         mark_uncertain(&mut deployed, certain, reason);

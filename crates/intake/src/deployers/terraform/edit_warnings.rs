@@ -117,10 +117,10 @@ impl EditEffect {
 }
 
 pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: &mut Deployed) {
-    for sighting in &mut deployed.operations.details.observations {
-        if MACHINES.iter().chain(&DISKS).any(|(property, _)| *property == sighting.property) {
-            let effect = EditEffect::of_hardware(cluster[0], sighting.property, stack);
-            sighting.effect_of_edit = effect.warning("this edit", cluster, settings);
+    for observation in &mut deployed.operations.details.observations {
+        if MACHINES.iter().chain(&DISKS).any(|(property, _)| *property == observation.property) {
+            let effect = EditEffect::of_hardware(cluster[0], observation.property, stack);
+            observation.effect_of_edit = effect.warning("this edit", cluster, settings);
         }
     }
     let scripts: Vec<_> = cluster.iter().map(|machines| boot_scripts(machines, stack)).collect();

@@ -15,7 +15,7 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
     let created: Vec<_> =
         stack.resources.iter().map(|resource| (resource, objects::of_resource(resource))).collect();
     let all: Vec<_> = created.iter().flat_map(|(_, objects)| objects.clone()).collect();
-    let doubt_of = |is_meant: &dyn Fn(&Node) -> bool| {
+    let uncertainty_of = |is_meant: &dyn Fn(&Node) -> bool| {
         let mut meant = created.iter().filter(|(_, objects)| objects.iter().any(is_meant));
         meant.find_map(|(resource, _)| resource.uncertainty().or_else(|| resource.values.any_uncertainty()))
     };
@@ -26,7 +26,8 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
         if let Some((resource, _)) = created.iter().find(|(_, objects)| objects.iter().any(is_own)) {
             deployed.location = resource.entry.clone();
         }
-        if let Some(reason) = doubt_of(&|object| kubernetes::is_server(object) || object.mentions("listener"))
+        if let Some(reason) =
+            uncertainty_of(&|object| kubernetes::is_server(object) || object.mentions("listener"))
         {
             mark_all_uncertain(deployed, &reason);
         }
@@ -35,7 +36,7 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
     found.extend(releases.filter_map(|release| of_release(release, &all, stack, tree)));
     for deployed in &mut found {
         if let Some(reason) =
-            doubt_of(&|object| object.text("kind") == Some("CronJob") && object.mentions("snapshot"))
+            uncertainty_of(&|object| object.text("kind") == Some("CronJob") && object.mentions("snapshot"))
         {
             mark_backup_uncertain(deployed, &reason);
         }

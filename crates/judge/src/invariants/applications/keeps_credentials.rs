@@ -102,9 +102,9 @@ fn invariant(life: &Life, found: &mut Findings) {
                 .collect();
             let failed_last =
                 upkeep.last().filter(|it| !it.request.is_served() && it.entry.t_ms < process.ms.end);
-            let in_doubt = failed_last.and_then(|it| life.credential(it.request.renews));
+            let uncertain = failed_last.and_then(|it| life.credential(it.request.renews));
             if process.exit.as_ref().is_none_or(|exit| !exit.is_restarted)
-                && in_doubt.is_some_and(|held| held.end_ms > process.ms.end)
+                && uncertain.is_some_and(|held| held.end_ms > process.ms.end)
             {
                 found.undecided =
                     Some(format!("had not repeated a failed renewal of its {} when it ended", all[0].name()));

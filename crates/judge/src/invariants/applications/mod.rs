@@ -46,7 +46,7 @@ impl Findings {
 }
 
 /// `untested` says why an application may not have been put to the test.
-fn judge(facts: &Facts, untested: &str, law: fn(&Life, &mut Findings)) -> Checked {
+fn judge(facts: &Facts, untested: &str, invariant: fn(&Life, &mut Findings)) -> Checked {
     let mut checked = 0;
     let mut violations = Vec::new();
     let mut uncertainties = Vec::new();
@@ -59,7 +59,7 @@ fn judge(facts: &Facts, untested: &str, law: fn(&Life, &mut Findings)) -> Checke
             false if !life.requests.iter().any(|it| it.request.is_served()) => {
                 found.undecided = Some("was never served".into())
             }
-            false => law(&life, &mut found),
+            false => invariant(&life, &mut found),
         }
         let is_untested = found.tested == 0 && found.violations.is_empty();
         let uncertainty =

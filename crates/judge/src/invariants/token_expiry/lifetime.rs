@@ -124,9 +124,10 @@ pub fn check(facts: &Facts, subject: &Subject) -> Checked {
         story.push(format!("{what} {}", names(unseen.iter().copied())));
     }
     note += &story.join(", ");
-    let up_somewhere = subject.observations.iter().any(|sighting| sighting.alive.is_some());
+    let up_somewhere = subject.observations.iter().any(|observation| observation.alive.is_some());
     let is_enough = unseen.is_empty() && up_somewhere && (!lifetime.gap || was_ignored);
-    let checked = subject.observations.iter().filter(|sighting| sighting.alive.is_some()).count() as u64;
+    let checked =
+        subject.observations.iter().filter(|observation| observation.alive.is_some()).count() as u64;
     let coverage = if is_enough { Verdict::Pass } else { Verdict::Inconclusive };
     let note = note.trim_end_matches([',', ':', ' ']).to_owned();
     Checked { checked, coverage, note, violations }
@@ -208,7 +209,7 @@ impl Lifetime {
             .enumerate()
             .filter(|(_, life)| life.from_ms <= sent_ms && seen_ms < life.until_ms - DEAD_MARGIN_MS);
         let (index, life) = living.max_by(|(_, a), (_, b)| a.until_ms.total_cmp(&b.until_ms))?;
-        let of_node = || subject.observations.iter().filter(|sighting| sighting.node == node);
+        let of_node = || subject.observations.iter().filter(|observation| observation.node == node);
         let alive = |after_ms: f64, before_ms: f64| {
             of_node().any(|s| s.alive == Some(true) && s.sent_ms > after_ms && s.sent_ms < before_ms)
         };
@@ -231,16 +232,16 @@ fn observations_of<'a>(
     let mut late_ms: f64 = 0.0;
     let ends_ms = lifetime.dead_from_ms;
     let mut caught_up_ms: BTreeMap<&NodeId, Option<f64>> = BTreeMap::new();
-    for sighting in &subject.observations {
-        let node = sighting.node;
+    for observation in &subject.observations {
+        let node = observation.node;
         let name = subject.name;
-        let evidence = || vec![line(subject.minted), line(sighting.entry)];
-        match sighting.alive {
+        let evidence = || vec![line(subject.minted), line(observation.entry)];
+        match observation.alive {
             Some(false) => {
                 if let Some(early_ms) =
-                    lifetime.early_ms(facts, subject, node, sighting.sent_ms, sighting.entry.t_ms)
+                    lifetime.early_ms(facts, subject, node, observation.sent_ms, observation.entry.t_ms)
                 {
-                    if expired_by_clock(facts, subject, node, sighting.entry.t_ms, early_ms) {
+                    if expired_by_clock(facts, subject, node, observation.entry.t_ms, early_ms) {
                         keep_longest(&mut moved.early_ms, node, early_ms);
                         continue;
                     }
@@ -252,21 +253,22 @@ fn observations_of<'a>(
                 }
             }
             Some(true) => {
-                let over_ms = ends_ms.map_or(f64::NEG_INFINITY, |end_ms| sighting.sent_ms - end_ms);
+                let over_ms = ends_ms.map_or(f64::NEG_INFINITY, |end_ms| observation.sent_ms - end_ms);
                 if over_ms >= ALIVE_GRACE_MS {
-                    if over_ms < ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, sighting.entry.t_ms)
+                    if over_ms
+                        < ALIVE_GRACE_MS + delay_by_clock_ms(facts, subject, node, observation.entry.t_ms)
                     {
                         keep_longest(&mut moved.late_ms, node, over_ms);
                         continue;
                     }
                     // The violation counts all the same, but a node that could not hear of the end is another
                     // case than one that did.
-                    let end_ms = sighting.sent_ms - over_ms;
-                    let was_away = was_down(facts, node, end_ms, sighting.sent_ms)
+                    let end_ms = observation.sent_ms - over_ms;
+                    let was_away = was_down(facts, node, end_ms, observation.sent_ms)
                         && caught_up_ms
                             .entry(node)
                             .or_insert_with(|| facts.caught_up_ms(node, end_ms))
-                            .is_none_or(|t_ms| sighting.sent_ms - t_ms < ALIVE_GRACE_MS);
+                            .is_none_or(|t_ms| observation.sent_ms - t_ms < ALIVE_GRACE_MS);
                     let (code, end) = match subject.end {
                         EndRule::RevokedWith(_) if was_away => {
                             (Code::AcceptedAfterMissedRevocation, "its revocation")
@@ -365,7 +367,7 @@ fn without_evidence<'f>(
     moved: &Moved,
 ) -> BTreeSet<&'f NodeId> {
     let evident = |node: &NodeId| {
-        let of_node = || subject.observations.iter().filter(move |sighting| sighting.node == node);
+        let of_node = || subject.observations.iter().filter(move |observation| observation.node == node);
         let held = of_node().any(|s| s.alive == Some(true) && s.entry.t_ms < end_ms);
         // After a jump back, a token that was rejected can be valid again.
         let revived = if must_be_dead {
@@ -394,8 +396,10 @@ fn not_seen_alive_after<'f>(facts: &'f Facts, subject: &Subject) -> BTreeSet<&'f
     let revoked = subject.acts.iter().find(|acted| acted.granted == Some(true));
     let from_ms = revoked.map_or(f64::INFINITY, |acted| acted.entry.t_ms);
     let evident = |node: &NodeId| {
-        let of_node = subject.observations.iter().filter(|sighting| sighting.node == node);
-        of_node.filter(|sighting| sighting.sent_ms >= from_ms).any(|sighting| sighting.alive == Some(true))
+        let of_node = subject.observations.iter().filter(|observation| observation.node == node);
+        of_node
+            .filter(|observation| observation.sent_ms >= from_ms)
+            .any(|observation| observation.alive == Some(true))
     };
     let nodes = facts.run.info.nodes.iter().map(|node| &node.id);
     nodes.filter(|node| !was_down(facts, node, from_ms, from_ms + ALIVE_GRACE_MS) && !evident(node)).collect()

@@ -74,7 +74,7 @@ impl<'a> Subject<'a> {
             _ => name,
         };
         let journal: &'a [Entry] = &facts.run.journal;
-        let sightings = journal.iter().filter_map(|entry| match &entry.event {
+        let observations = journal.iter().filter_map(|entry| match &entry.event {
             Event::Sighting { subject, node, sent_ms, alive, .. } if subject == name => {
                 Some(TokenObservation { entry, node, sent_ms: *sent_ms, alive: *alive })
             }
@@ -102,7 +102,7 @@ impl<'a> Subject<'a> {
             ttl_ms: *ttl_ms,
             documented_ttl_ms: *documented_ttl_ms,
             end,
-            observations: sightings.collect(),
+            observations: observations.collect(),
             acts: acts.collect(),
         })
     }

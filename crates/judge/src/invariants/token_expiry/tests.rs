@@ -132,14 +132,14 @@ fn subject(
     for step in 1..112 {
         for through in ["n1", "n2", "n3"] {
             let sent_ms = 2e3 + f64::from(step) * 250.0;
-            let sighting = Event::Sighting {
+            let observation = Event::Sighting {
                 fault: "f1".into(),
                 subject: name.into(),
                 node: node(through),
                 sent_ms,
                 alive: alive(through, sent_ms),
             };
-            run = run.event(sent_ms + 3.0, sighting);
+            run = run.event(sent_ms + 3.0, observation);
         }
     }
     run

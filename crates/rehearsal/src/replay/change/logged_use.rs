@@ -117,7 +117,7 @@ impl LoggedUse {
     }
 
     pub fn new(
-        (mut requests, sightings, salts): (Vec<Use>, Observations, Vec<hmac::Key>),
+        (mut requests, observations, salts): (Vec<Use>, Observations, Vec<hmac::Key>),
         logged: &[Logged],
         clients: &[Client],
         survey: &Survey,
@@ -140,7 +140,7 @@ impl LoggedUse {
                 }
             };
         }
-        Self { requests, observations: sightings, salts }
+        Self { requests, observations, salts }
     }
 
     /// Those whose successful requests fit, the busiest first.
@@ -152,8 +152,8 @@ impl LoggedUse {
         self.requests.iter().filter(|used| used.succeeded > 0)
     }
 
-    fn senders<'s>(&self, sightings: impl IntoIterator<Item = &'s Observation>) -> Users {
-        sum(sightings.into_iter().map(|sighting| (&self.requests[sighting.request as usize], 1)))
+    fn senders<'s>(&self, observations: impl IntoIterator<Item = &'s Observation>) -> Users {
+        sum(observations.into_iter().map(|observation| (&self.requests[observation.request as usize], 1)))
     }
 
     pub fn users_of_token(&self, accessor: &str) -> Users {
@@ -161,14 +161,16 @@ impl LoggedUse {
             self.salts.iter().map(|salt| hash(salt, accessor)).chain([accessor.to_owned()]).collect();
         let token = self.observations.tokens.iter().position(|token| names.contains(&token.accessor));
         let Some(token) = token else { return Users::new() };
-        self.senders(self.observations.all.iter().filter(|sighting| sighting.token == Some(token as u32)))
+        self.senders(
+            self.observations.all.iter().filter(|observation| observation.token == Some(token as u32)),
+        )
     }
 
     fn shorter_lifetime(&self, old: Lifetime, new: Lifetime, role: &str) -> Impact {
-        let request = |sighting: &Observation| &self.requests[sighting.request as usize];
+        let request = |observation: &Observation| &self.requests[observation.request as usize];
         let mut tokens: BTreeMap<u32, Vec<&Observation>> = BTreeMap::new();
-        for sighting in self.observations.all.iter().filter(|it| request(it).succeeded > 0) {
-            sighting.token.iter().for_each(|token| tokens.entry(*token).or_default().push(sighting));
+        for observation in self.observations.all.iter().filter(|it| request(it).succeeded > 0) {
+            observation.token.iter().for_each(|token| tokens.entry(*token).or_default().push(observation));
         }
         tokens.retain(|_, uses| request(uses[0]).role.as_deref() == Some(role));
         let in_us = |seconds: u64| (seconds.min(u32::MAX.into()) as i64) * SECOND_US;
@@ -233,7 +235,7 @@ impl LoggedUse {
     /// `networks` are those that the role is bound to now: its logins, and with `binds_tokens` all its
     /// requests.
     pub fn narrower_networks(&self, role: &str, networks: &Networks, binds_tokens: bool) -> Impact {
-        let request = |sighting: &Observation| &self.requests[sighting.request as usize];
+        let request = |observation: &Observation| &self.requests[observation.request as usize];
         let uses = self.observations.all.iter().filter(|it| request(it).succeeded > 0);
         let uses: Vec<_> = uses.filter(|it| request(it).role.as_deref() == Some(role)).collect();
         let is_admitted =
@@ -276,15 +278,15 @@ impl LoggedUse {
         let mut windows = BTreeMap::<_, VecDeque<i64>>::new();
         let mut refused = Vec::new();
         let mut peak = 0;
-        for sighting in &self.observations.all {
-            let Some((name, quota)) = of_request[sighting.request as usize] else { continue };
-            let window = windows.entry((name, sighting.address)).or_default();
-            let begins = sighting.at_us - quota["interval"].as_i64().unwrap_or(1) * SECOND_US;
+        for observation in &self.observations.all {
+            let Some((name, quota)) = of_request[observation.request as usize] else { continue };
+            let window = windows.entry((name, observation.address)).or_default();
+            let begins = observation.at_us - quota["interval"].as_i64().unwrap_or(1) * SECOND_US;
             window.drain(..window.partition_point(|at| *at <= begins));
-            window.push_back(sighting.at_us);
+            window.push_back(observation.at_us);
             peak = peak.max(window.len());
             if Some(window.len() as f64) > quota["rate"].as_f64() {
-                refused.push(sighting);
+                refused.push(observation);
             }
         }
         let peak = format!("The log has up to {peak} requests from one address in its interval");
@@ -341,19 +343,19 @@ mod tests {
             succeeded: 1,
             ..Use::default()
         };
-        let mut sightings = Observations::default();
-        sightings.tokens.push(ObservedToken { accessor: "accessor".to_owned(), issued_us: None });
-        sightings.addresses = ["10.0.0.1", "10.9.0.1"].map(|text| text.parse().ok()).to_vec();
-        let sighting = |&(at_s, request, address)| Observation {
+        let mut observations = Observations::default();
+        observations.tokens.push(ObservedToken { accessor: "accessor".to_owned(), issued_us: None });
+        observations.addresses = ["10.0.0.1", "10.9.0.1"].map(|text| text.parse().ok()).to_vec();
+        let observation = |&(at_s, request, address)| Observation {
             at_us: at_s * SECOND_US,
             request,
             token: Some(0),
             address,
         };
-        sightings.hours = seen.iter().map(|(at_s, ..)| at_s / 3600).collect();
-        sightings.all = seen.iter().map(sighting).collect();
+        observations.hours = seen.iter().map(|(at_s, ..)| at_s / 3600).collect();
+        observations.all = seen.iter().map(observation).collect();
         let requests = vec![used("auth/approle/login", true), used("kv/app", false)];
-        LoggedUse { requests, observations: sightings, salts: Vec::new() }
+        LoggedUse { requests, observations, salts: Vec::new() }
     }
 
     #[test]

@@ -78,22 +78,22 @@ pub fn ingresses(
     for (from, network) in client_hosts(needs, nodes)? {
         for address in &addresses {
             let bind = binds.iter().find(|bind| bind.port == address.port_or_default() && is_reachable(bind));
-            let mut entrance =
+            let mut ingress =
                 Entrance::open(address, bind.copied().unwrap_or(&Bind::default()), &from, nodes)?;
             if !is_stated {
-                let done = format!("Clients used {}, because no file has their address.", entrance.url);
+                let done = format!("Clients used {}, because no file has their address.", ingress.url);
                 let can_change_result =
-                    entrance.endpoint.tls.is_none() && (nodes_have_tls || binds[0].ends_tls);
-                entrance.assumptions.push(FileDifference {
+                    ingress.endpoint.tls.is_none() && (nodes_have_tls || binds[0].ends_tls);
+                ingress.assumptions.push(FileDifference {
                     can_change_result,
                     ..FileDifference::minor(done, "the scheme, name and port that yours use")
                 });
             }
             if let Some(network) = network {
                 let done = format!("Clients came from {network}, which an access rule admits.");
-                entrance.assumptions.push(FileDifference::decisive(done, "whether it admits yours"));
+                ingress.assumptions.push(FileDifference::decisive(done, "whether it admits yours"));
             }
-            found.push(Entrance { network, ..entrance });
+            found.push(Entrance { network, ..ingress });
         }
     }
     Ok(found)

@@ -136,8 +136,8 @@ mod tests {
             &entries.filter_map(|(label, host)| Server::new(label, host, false)).collect::<Vec<_>>(),
             &nodes,
         );
-        let is_in_doubt = found.assumptions.iter().any(|assumption| assumption.can_change_result);
-        (found.given.iter().map(|(_, index)| *index).collect(), found.strangers.join(" "), is_in_doubt)
+        let is_in_uncertainty = found.assumptions.iter().any(|assumption| assumption.can_change_result);
+        (found.given.iter().map(|(_, index)| *index).collect(), found.strangers.join(" "), is_in_uncertainty)
     }
 
     #[test]

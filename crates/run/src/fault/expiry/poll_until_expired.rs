@@ -124,9 +124,9 @@ mod tests {
         };
         watch.start(&context).unwrap();
         tokio::time::sleep(DEAD_FOR + Duration::from_millis(500)).await;
-        let sightings = journal(&folder).len();
+        let observations = journal(&folder).len();
         let is_watched =
-            || async { if journal(&folder).len() > sightings { Ok(()) } else { Err(String::new()) } };
+            || async { if journal(&folder).len() > observations { Ok(()) } else { Err(String::new()) } };
         let within = Duration::from_secs(10);
         let every = Duration::from_millis(50);
         vaultquake_client::wait_until("another sighting", within, every, is_watched).await.unwrap();
