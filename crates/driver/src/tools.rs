@@ -56,6 +56,6 @@ pub fn installed() -> Option<&'static dyn Tools> {
 pub fn not_in_the_core(what: &str) -> CommandError {
     usage(format!(
         "`cargo quake` builds only the core, which lacks {what}. Replace `cargo quake` with `cargo run --`, or \
-         install the whole program with `cargo install --locked --path .`"
+         install the whole program with `cargo install --locked --path . --features kubernetes`"
     ))
 }
