@@ -36,7 +36,7 @@ fn program() -> Command {
 pub struct Up {
     cluster: UpCluster,
     state: std::path::PathBuf,
-    /// That of the runs. They create mounts of their own.
+    /// The blueprint of the runs. They create mounts of their own.
     blueprint: String,
 }
 

@@ -9,7 +9,7 @@ use std::process::Command;
 pub type Peer = fn(&Leader, u32) -> Option<Row>;
 
 pub const PEERS: [(&str, Peer); 4] = [("wrk2", wrk2), ("h2load", h2load), ("oha", oha), ("vegeta", vegeta)];
-/// Those that count the wait for a connection as latency.
+/// The peers that count the wait for a connection as latency.
 pub const KNEE_PEERS: [(&str, Peer); 3] = [("wrk2", wrk2), ("oha", oha), ("vegeta", vegeta)];
 /// The connections of a peer. A ramp has about as many near the knee.
 const CLIENTS: u32 = 20;

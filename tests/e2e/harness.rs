@@ -53,7 +53,9 @@ pub fn group_folder() -> PathBuf {
 pub fn finish_group(failed: bool) {
     match GROUP_FOLDER.lock().unwrap().take() {
         Some(folder) if failed => eprintln!("what the runs left: {}", folder.display()),
-        Some(folder) => drop(fs::remove_dir_all(folder)),
+        Some(folder) => {
+            let _ = fs::remove_dir_all(folder);
+        }
         None => {}
     }
 }

@@ -102,8 +102,10 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     let needs_postgres = old.iter().chain([&deployment]).any(|side| storage(side) == Storage::Postgresql);
     let (laboratory, server) =
         open_laboratory(options, servers, needs_postgres, &folder.join("runs"), &console)?;
-    for side in old.iter_mut().chain([&mut deployment]).filter(|_| options.server.is_some()) {
-        state_server(&mut side.facts, &laboratory.server().product, Some(&laboratory.server().version));
+    if options.server.is_some() {
+        for side in old.iter_mut().chain([&mut deployment]) {
+            state_server(&mut side.facts, &laboratory.server().product, Some(&laboratory.server().version));
+        }
     }
     // The time limit does not count the wait for another command.
     drop(console.lock_machine()?);

@@ -102,11 +102,14 @@ impl DrillResult {
         };
         let breakdown = breakdown(result);
         // A server that breaks down also keeps its fault from being healed.
-        let uncertainty =
-            texts(&[Cause::Harness]).chain(texts(&[Cause::Course]).filter(|_| breakdown.is_none())).next();
+        let uncertainty = match texts(&[Cause::Harness]).next() {
+            None if breakdown.is_none() => texts(&[Cause::Course]).next(),
+            of_harness => of_harness,
+        };
         let overload = run.overload.as_ref().map(|reason| format!("the machine was overloaded: {reason}"));
         let writes = result.invariants.iter().find(|row| row.id == InvariantId::NoLostWrites.name());
-        let breakdown = breakdown.or(texts(&[Cause::Recovery]).next().filter(|_| !has_recovered(result)));
+        let breakdown =
+            if has_recovered(result) { breakdown } else { breakdown.or(texts(&[Cause::Recovery]).next()) };
         let unchecked = writes.filter(|row| row.verdict == Verdict::Inconclusive && breakdown.is_none());
         let unchecked = unchecked.map(|row| format!("the writes could not be read back: {}", row.note));
         let audit = result.invariants.iter().find(|row| row.id == InvariantId::AuditComplete.name());

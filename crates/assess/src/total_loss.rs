@@ -169,7 +169,8 @@ impl Evidence<'_> {
         };
         let of_job =
             self.missing(&OF_BACKUP[..2]).or(AGAINST_BACKUP.iter().find_map(|code| self.finding(*code)));
-        if let Some(cause) = none.or(failed).or(of_job.filter(|_| backup.is_known())) {
+        let of_known_job = if backup.is_known() { of_job } else { None };
+        if let Some(cause) = none.or(failed).or(of_known_job) {
             return Loss::new(of, Standing::AtRisk, cause);
         }
         let Some(Backup::Every(interval)) = backup.known() else {

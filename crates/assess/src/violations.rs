@@ -63,7 +63,7 @@ impl Violations {
         self.all.lock().unwrap().clone()
     }
 
-    /// Those that their runs have excused, such as known findings.
+    /// The violations that their runs have excused, such as known findings.
     pub fn excused(&self) -> Vec<Observation> {
         let excused = self.list().into_iter().filter(|it| it.verdict() == Verdict::Pass);
         excused.map(|it| it.seen.observation.seen_in(it.event.name())).collect()

@@ -131,7 +131,7 @@ impl Database {
 struct Page {
     bytes: Vec<u8>,
     offset: u64,
-    /// Those that the cursor has not passed, the last one first.
+    /// The elements that the cursor has not passed, the last one first.
     elements: Vec<Element>,
 }
 

@@ -14,7 +14,7 @@ pub struct Surroundings {
     pub has_no_other_variables: bool,
     /// Whether the server also reads files that cannot be seen, so that nothing is missing for certain.
     pub has_other_files: bool,
-    /// Names a place in a message, if the texts are cut out of other files.
+    /// Names a location in a message, if the texts are cut out of other files.
     pub name_location: Option<NameLocation>,
 }
 

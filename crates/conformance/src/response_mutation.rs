@@ -200,7 +200,9 @@ fn remove(whole: &mut Value, pointer: &str) {
         return;
     };
     match whole.pointer_mut(parent) {
-        Some(Value::Object(fields)) => drop(fields.remove(&last.replace("~1", "/").replace("~0", "~"))),
+        Some(Value::Object(fields)) => {
+            fields.remove(&last.replace("~1", "/").replace("~0", "~"));
+        }
         Some(Value::Array(items)) => {
             if let Some(index) = last.parse::<usize>().ok().filter(|index| *index < items.len()) {
                 items.remove(index);

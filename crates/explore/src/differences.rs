@@ -243,7 +243,9 @@ fn leaves(response: &Response) -> BTreeMap<Vec<String>, Value> {
             Value::Object(entries) => {
                 open.extend(entries.into_iter().map(|(key, value)| ([&pointer[..], &[key]].concat(), value)))
             }
-            value => drop(leaves.insert(pointer, value)),
+            value => {
+                leaves.insert(pointer, value);
+            }
         }
     }
     leaves

@@ -46,7 +46,7 @@ pub(crate) struct UnitControl {
     pub reload: Vec<Order>,
     /// The value of `Restart`.
     pub restart: String,
-    pub is_doubted: bool,
+    pub is_uncertain: bool,
 }
 
 /// What a command tells a process.

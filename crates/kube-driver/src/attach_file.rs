@@ -114,7 +114,10 @@ pub fn describe_cluster(
     let named = layout.named_services();
     let services = [("active", named.active), ("standby", named.standby), ("all", named.all)];
     let services = services.into_iter().filter_map(|(id, name)| {
-        let service = layout.service(&name?).filter(|_| verification.can_verify_services())?.spec.as_ref()?;
+        if !verification.can_verify_services() {
+            return None;
+        }
+        let service = layout.service(&name?)?.spec.as_ref()?;
         // Its address never changes, and only pods can resolve its name.
         let address = service.cluster_ip.as_deref().filter(|address| !["", "None"].contains(address))?;
         let address = if address.contains(':') { format!("[{address}]") } else { address.to_owned() };

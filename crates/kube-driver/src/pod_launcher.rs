@@ -177,7 +177,8 @@ async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit> {
                 heard = Instant::now();
                 known += news.text.len() as u64;
                 let text = String::from_utf8_lossy(&news.text).replace(&format!("{HOME}/reports"), &here);
-                match frontend::installed().filter(|_| !text.is_empty()) {
+                match frontend::installed() {
+                    _ if text.is_empty() => {}
                     Some(frontend) if frontend.output().is_json => frontend.stderr(text.trim_end()),
                     Some(frontend) => frontend.stdout(&text),
                     None => {}

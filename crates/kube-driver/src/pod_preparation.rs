@@ -98,7 +98,7 @@ pub struct Preparation<'p> {
     pub args: &'p RunOptions,
     pub planned: &'p [LoadedScenario],
     pub inputs: &'p Inputs,
-    /// That of the first pod.
+    /// The placement of the first pod.
     pub placement: Placement<'p>,
 }
 

@@ -203,7 +203,7 @@ pub fn fulfils(labels: &Labels, key: &str, operator: &str, values: &[String]) ->
 pub fn number(quantity: &Quantity) -> Option<f64> {
     let text = quantity.0.as_str();
     let digits = text.trim_end_matches(char::is_alphabetic);
-    let power = |letter: &str| Some("numkMGTPE".find(letter).filter(|_| letter.len() == 1)? as i32);
+    let power = |letter: &str| if letter.len() == 1 { Some("numkMGTPE".find(letter)? as i32) } else { None };
     let scale = match &text[digits.len()..] {
         "" => 1.0,
         "Ki" => 1024.0,

@@ -24,7 +24,10 @@ pub fn typed<K: Resource + DeserializeOwned>(mut object: Value, left_out: &mut V
             break;
         }
         let Some(field) = object.pointer_mut(&pointer) else { break };
-        *field = other_reading(field).filter(|_| pointer != last_pointer).unwrap_or_default();
+        *field = match other_reading(field) {
+            Some(other) if pointer != last_pointer => other,
+            _ => Default::default(),
+        };
         if field.is_null() {
             left_out.push(pointer.clone());
         }

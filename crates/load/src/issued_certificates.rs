@@ -72,7 +72,7 @@ impl Certificates {
         revoked.push_back(serial.into());
     }
 
-    /// Those that are not in the journal yet.
+    /// The certificates that are not in the journal yet.
     pub fn all(&self) -> Vec<Arc<Certificate>> {
         self.state.lock().unwrap().issued.clone().into()
     }

@@ -42,7 +42,7 @@ struct RampState {
     allowed_us: u64,
     latency_us: Histogram<u64>,
     errors: u64,
-    /// That of the first stage.
+    /// The rate of the first stage.
     first: Option<Rate>,
     /// The highest rate that held.
     held: Option<Rate>,

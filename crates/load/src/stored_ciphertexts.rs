@@ -61,7 +61,7 @@ impl Ciphertexts {
         Some(newest[index as usize].clone())
     }
 
-    /// Those in memory. In a long run they are only the newest.
+    /// The ciphertexts in memory. In a long run they are only the newest.
     pub fn all(&self) -> Vec<Arc<Ciphertext>> {
         self.kept.lock().unwrap().newest.clone().into()
     }

@@ -219,7 +219,9 @@ fn active_after(run: &SavedRun, from_ms: f64) -> Option<f64> {
     let mut was_led = true;
     for entry in &run.journal {
         match &entry.event {
-            Event::Role { node, role, .. } => drop(roles.insert(node, *role)),
+            Event::Role { node, role, .. } => {
+                roles.insert(node, *role);
+            }
             Event::FaultRequested { .. } if entry.t_ms > from_ms && was_led => return Some(0.0),
             _ => continue,
         }

@@ -27,7 +27,7 @@ pub fn went_wrong(fault: &FaultRow) -> bool {
     fault.applied_ms.is_none() || (fault.healed_ms.is_none() && !fault.kind.is_one_shot())
 }
 
-/// Those that went wrong, then those with the longest outages.
+/// The faults that went wrong, then those with the longest outages.
 pub fn faults(result: &RunResult, most: usize) -> Vec<&FaultRow> {
     let mut longest_ms: HashMap<Option<&str>, f64> = HashMap::new();
     for outage in &result.outages {
@@ -51,12 +51,12 @@ pub fn outages(result: &RunResult, most: usize) -> Vec<&Outage> {
     highest(&result.outages, most, length_ms)
 }
 
-/// Those without a write, then the slowest.
+/// The failovers without a write, then the slowest.
 pub fn failovers(result: &RunResult, most: usize) -> Vec<&Failover> {
     highest(&result.failovers, most, |failover| failover.phases_ms.first_write.unwrap_or(f64::INFINITY))
 }
 
-/// Those that fail, then the undecided ones.
+/// The parts that fail, then the undecided ones.
 pub fn parts(parts: &[Part], most: usize) -> Vec<&Part> {
     highest(parts, most, |part| f64::from(part.verdict as u8))
 }

@@ -342,7 +342,7 @@ fn findings(findings: &[&NightFinding]) -> Table {
         .cut(FINDINGS_MAX, "in slo.json")
 }
 
-/// Those that are worse are findings.
+/// The benchmarks that are worse are findings.
 fn benchmarks(slo: &SloReport) -> Block {
     crate::document::list(slo.benchmarks.iter().filter_map(|row| {
         let outcome = match row.outcome {

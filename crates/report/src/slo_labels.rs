@@ -30,7 +30,10 @@ pub fn title(id: &str) -> String {
 /// How the metric is measured. Empty for an unknown id.
 pub fn meaning(id: &str) -> &'static str {
     let known = labels::meaning(id);
-    match ServiceLevel::of(id).filter(|_| known.is_empty()).map(|level| level.figure) {
+    if !known.is_empty() {
+        return known;
+    }
+    match ServiceLevel::of(id).map(|level| level.figure) {
         Some(LevelFigure::Percentile(_)) => "percentile of the latency, from the intended start",
         Some(LevelFigure::Errors) => "requests without a correct answer / attempted",
         Some(LevelFigure::Availability) => "requests with a correct answer / attempted",

@@ -143,7 +143,8 @@ impl Origins {
             scenario.load.is_empty() || scenario.load.iter().any(|load| load.route == Route::balancer());
         let is_of_twin =
             self.is_of_drills || scenario.deployment.twin.as_ref().is_some_and(|twin| twin.has_balancer);
-        match balancers.first().filter(|_| has_load && is_of_twin) {
+        let used_balancer = if has_load && is_of_twin { balancers.first() } else { None };
+        match used_balancer {
             None => of_run.stand_in(format!("the scenario's own routes, not {route}")),
             Some(balancer) if users_file(&balancer.kind).is_none() => of_run.stand_in(route),
             Some(_) if scenario.deployment.hosts.are_used() => of_run.yours(route),

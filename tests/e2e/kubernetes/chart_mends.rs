@@ -164,7 +164,9 @@ fn apply(change: &Value, values: &mut Value) {
     match text("action") {
         "set" => merge(&mut parent[last], &change["value"]),
         "append" => parent[last].as_array_mut().unwrap().push(change["value"].clone()),
-        "remove" => drop(parent.as_object_mut().unwrap().remove(last)),
+        "remove" => {
+            parent.as_object_mut().unwrap().remove(last);
+        }
         "add-text" => parent[last] = insert(&config, text("text")).into(),
         "remove-option" => parent[last] = without_option().into(),
         "move-option" => {
@@ -199,7 +201,9 @@ fn flatten(path: String, value: &Value, leaves: &mut BTreeMap<String, String>) {
                 flatten(format!("{path}.{}", name.map_or(index.to_string(), str::to_owned)), item, leaves);
             }
         }
-        scalar => drop(leaves.insert(path, scalar.as_str().map_or(scalar.to_string(), str::to_owned))),
+        scalar => {
+            leaves.insert(path, scalar.as_str().map_or(scalar.to_string(), str::to_owned));
+        }
     }
 }
 

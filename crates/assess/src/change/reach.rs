@@ -127,7 +127,7 @@ impl Reach<'_> {
                 let is_settled = judged.contains(&location)
                     || needs_no_drill(&pair)
                     || facts::only_schedules_backup(&pair, &location, deployments[side])
-                    || !is_doubted(&location, &plans[side])
+                    || !is_uncertain(&location, &plans[side])
                         && (is_timeout_of_unit(&pair, &location, deployments[side])
                             || trials.next().is_some() && self.changes_drills(side, undoing, &plans[side]));
                 if !is_settled {
@@ -161,7 +161,7 @@ fn moves_a_path(pair: &ChangedLine, old: &[ConfigLine]) -> bool {
 }
 
 /// Whether the drills follow this line only in part.
-fn is_doubted(location: &SourceLocation, plan: &Plan) -> bool {
+fn is_uncertain(location: &SourceLocation, plan: &Plan) -> bool {
     plan.differences.iter().any(|found| {
         found.can_change_result
             && found.file.as_ref() == Some(&location.file)

@@ -92,7 +92,7 @@ fn losses(assessment: &Assessment, format: Format) -> Option<Block> {
     }
 }
 
-/// Those of the standing that the exit code follows.
+/// The excuses of the standing that the exit code follows.
 fn excuses(assessment: &Assessment) -> Option<Block> {
     let used = assessment.change.as_ref().map_or(&assessment.excuses, |change| &change.excuses);
     vaultquake_report::excuses_section(used)

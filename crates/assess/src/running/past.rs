@@ -48,8 +48,8 @@ pub fn state(history: &History, forecast: &Forecast, statements: &mut Statements
              did, the SLO was missed."
         ));
     }
-    let Some((restarts, seals)) = history.restarts.zip(history.seals).filter(|_| history.sees_all_nodes)
-    else {
+    let counts = if history.sees_all_nodes { history.restarts.zip(history.seals) } else { None };
+    let Some((restarts, seals)) = counts else {
         let text = format!(
             "In {time} of scrapes Prometheus saw {changes} of leader. The availability is not known, \
              because it does not see each node itself."

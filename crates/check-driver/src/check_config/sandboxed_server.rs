@@ -83,7 +83,9 @@ fn run_job(Job { program, at, start }: Job) -> Result<Outcome> {
         .env("HOME", FOLDER)
         .current_dir(FOLDER);
     match licence() {
-        Some(Licence::Text(text)) => drop(command.env(Licence::TEXT, text)),
+        Some(Licence::Text(text)) => {
+            command.env(Licence::TEXT, text);
+        }
         Some(Licence::File(path)) if path.is_file() => {
             command.env(Licence::FILE, &path);
             readable.push(path);

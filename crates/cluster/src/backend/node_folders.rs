@@ -18,7 +18,7 @@ use vaultquake_model::{Disk, NodeId};
 #[derive(Clone, Debug, Default)]
 pub struct DiskNeeds {
     pub filled: Vec<Disk>,
-    /// Those that return errors or lose power.
+    /// The disks that return errors or lose power.
     pub failing: Vec<Disk>,
 }
 

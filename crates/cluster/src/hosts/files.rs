@@ -39,7 +39,9 @@ pub fn inside(path: impl AsRef<Path>) -> PathBuf {
     let mut absolute = PathBuf::from(WORKING_FOLDER);
     for component in path.as_ref().components() {
         match component {
-            Component::ParentDir => drop(absolute.pop()),
+            Component::ParentDir => {
+                absolute.pop();
+            }
             Component::CurDir => {}
             other => absolute.push(other),
         }

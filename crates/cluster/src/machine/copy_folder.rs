@@ -11,7 +11,9 @@ pub fn copy_below(from: &Path, to: &Path) -> io::Result<()> {
         let to = to.join(entry.file_name());
         match entry.file_type()? {
             kind if kind.is_dir() => copy_below(&entry.path(), &to)?,
-            _ => drop(fs::copy(entry.path(), to)?),
+            _ => {
+                fs::copy(entry.path(), to)?;
+            }
         }
     }
     Ok(())

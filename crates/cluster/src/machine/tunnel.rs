@@ -93,11 +93,15 @@ impl Connections {
                 timeout(SILENT_FOR_MAX, Frame::read(&mut input)).await??;
             match kind {
                 FrameKind::Heartbeat => {}
-                FrameKind::Open => drop(accepted.send(self.add(connection))),
+                FrameKind::Open => {
+                    let _ = accepted.send(self.add(connection));
+                }
                 FrameKind::Data => {
                     drop(self.incoming.lock().unwrap().get(&connection).map(|it| it.send(payload)))
                 }
-                FrameKind::Close => drop(self.incoming.lock().unwrap().remove(&connection)),
+                FrameKind::Close => {
+                    self.incoming.lock().unwrap().remove(&connection);
+                }
             }
         }
     }

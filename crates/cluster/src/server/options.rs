@@ -31,8 +31,8 @@ impl ProvisionOptions {
 
     pub(super) fn pin(&self, product: Product, version: &str) -> Option<&'static str> {
         let platform = platform();
-        let here = |pin: &&Pin| pin.product == product && pin.platform == platform;
-        self.pins.iter().filter(here).find(|pin| pin.version == version).map(|pin| pin.sha256)
+        let is_for_this_machine = |pin: &&Pin| pin.product == product && pin.platform == platform;
+        self.pins.iter().filter(is_for_this_machine).find(|pin| pin.version == version).map(|pin| pin.sha256)
     }
 }
 

@@ -96,7 +96,7 @@ pub struct Scraping {
     pub jobs: Vec<Value>,
     /// For each discovery that finds only the leader, the target group of every node.
     pub of_leader: Vec<Vec<Value>>,
-    /// Those that the targets need.
+    /// The relays that the targets need.
     pub relays: Vec<Relay>,
     pub token: Option<String>,
 }

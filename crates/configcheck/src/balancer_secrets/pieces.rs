@@ -141,14 +141,15 @@ impl<'t> Public<'t> {
         let (before, rest) = written.split_at(at);
         let is_in_authority = before.rsplit_once("://").is_some_and(|(_, host)| !host.contains(['/', '?']));
         let function = before.strip_suffix('(').and_then(|call| call.rsplit(['[', ',', '"', '\'']).next());
-        let takes_name = function.filter(|_| self.program == Program::Haproxy).is_some_and(|name| {
-            HAPROXY.group(name) == Some(KeywordGroup::Number)
-                || name.split(['.', '_', '-']).any(|part| is_in(NAMING_FUNCTIONS, part))
-        });
+        let takes_name = self.program == Program::Haproxy
+            && function.is_some_and(|name| {
+                HAPROXY.group(name) == Some(KeywordGroup::Number)
+                    || name.split(['.', '_', '-']).any(|part| is_in(NAMING_FUNCTIONS, part))
+            });
         self.variable_length(written, at)
             .or_else(|| matched(&SYNTAX, rest))
-            .or_else(|| matched(&PORT, rest).filter(|_| is_in_authority))
-            .or_else(|| matched(&ARGUMENT, rest).filter(|_| takes_name))
+            .or_else(|| if is_in_authority { matched(&PORT, rest) } else { None })
+            .or_else(|| if takes_name { matched(&ARGUMENT, rest) } else { None })
     }
 
     fn variable_length(&self, written: &str, at: usize) -> Option<usize> {

@@ -102,7 +102,7 @@ pub fn advertised(config: &Config, checked: &mut Checked) {
     let has_remote_peers = config.all("retry_join").any(is_remote);
     // A variable overrides the file.
     let in_force =
-        |key, variable| config.get(key).filter(|_| config.surroundings.has(variable) != Some(true));
+        |key, variable| if config.surroundings.has(variable) == Some(true) { None } else { config.get(key) };
     let api = in_force("api_addr", "API_ADDR");
     let cluster = in_force("cluster_addr", "CLUSTER_ADDR");
     for (setting, key, is_cluster) in [(api, "api_addr", false), (cluster, "cluster_addr", true)] {

@@ -65,8 +65,9 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
     let of_others = named.iter().find(|known| known.section == section);
     let here = options::all().filter(|known| known.section == section && known.servers.include(release));
     let similar = if of_others.is_none() { nearest(setting.key, here.map(|known| known.name)) } else { None };
-    let (code, what, fix) = match (home.filter(|_| !COMMON.contains(&setting.key)), similar) {
-        (Some(home), _) if similar.is_none() || section == Section::Unlisted => (
+    let is_common = COMMON.contains(&setting.key);
+    let (code, what, fix) = match (home, similar) {
+        (Some(home), _) if !is_common && (similar.is_none() || section == Section::Unlisted) => (
             Code::Misplaced,
             format!("{name} has no effect {}", section.location()),
             format!("move it: it belongs {}", home.section.location()),

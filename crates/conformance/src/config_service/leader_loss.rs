@@ -282,8 +282,9 @@ fn judged(traffics: &[Traffic], statuses: &[Status], killed: Instant) -> Result<
     // The first write that began after the kill and was acknowledged shows that there was a leader again.
     let led_again = acknowledged().filter(|write| write.began > killed).map(|write| write.ended).min();
     let after = acknowledged().filter(|write| write.began > killed).count();
-    let Some(led_again) = led_again.filter(|_| before >= AT_LEAST && after >= AT_LEAST) else {
-        bail!("{before} writes were acknowledged before the loss and {after} after it: too few");
+    let led_again = match led_again {
+        Some(led_again) if before >= AT_LEAST && after >= AT_LEAST => led_again,
+        _ => bail!("{before} writes were acknowledged before the loss and {after} after it: too few"),
     };
     let reported = |from: Option<Instant>, to: Option<Instant>| {
         // A status request during a change may return either value.

@@ -3,7 +3,7 @@
 use super::DockerError;
 use super::address::Address;
 use super::image_tarball::architecture;
-use super::locality::{has_option, why_apart};
+use super::locality::{has_option, reason_for_runner};
 use bollard::Docker;
 use bollard::models::{SystemInfo, SystemInfoCgroupVersionEnum, SystemVersion};
 use std::time::Duration;
@@ -90,7 +90,7 @@ impl Engine {
         let info = EngineInfo {
             version: version.version.unwrap_or_default(),
             api_version: version.api_version.unwrap_or_default(),
-            unsuitable: why_apart(&address, &info).await.map_err(unreachable)?.map(str::to_owned),
+            unsuitable: reason_for_runner(&address, &info).await.map_err(unreachable)?.map(str::to_owned),
             os: info.operating_system.unwrap_or_default(),
         };
         Ok(Self { api, address, features, info })

@@ -64,7 +64,7 @@ impl Write for Digest {
     }
 }
 
-/// That of this program, as engines name it.
+/// The architecture of this program, as engines name it.
 pub(super) fn architecture() -> &'static str {
     match std::env::consts::ARCH {
         "x86_64" => "amd64",

@@ -11,8 +11,8 @@ use vaultquake_model::error::Result;
 
 const OVERRIDE: &str = "VAULTQUAKE_DOCKER_RUNNER";
 
-/// `None` if they do.
-pub(super) async fn why_apart(address: &Address, info: &SystemInfo) -> Result<Option<&'static str>> {
+/// Why a run needs a runner container. `None` if it needs none.
+pub(super) async fn reason_for_runner(address: &Address, info: &SystemInfo) -> Result<Option<&'static str>> {
     Ok(match &*std::env::var(OVERRIDE).unwrap_or_default() {
         _ if RunnerContext::current().is_some() => None,
         "never" => None,
@@ -39,7 +39,7 @@ pub(super) fn has_option(info: &SystemInfo, name: &str) -> bool {
     parts.any(|part| part.strip_prefix("name=") == Some(name))
 }
 
-/// Identifies both by files that every user may read, unlike those in `ns/`.
+/// Identifies the network and the root folder of a process by files that every user may read, unlike those in `ns/`.
 fn network_and_root(pid: &str) -> Option<(u64, String)> {
     let mounts = fs::read_to_string(format!("/proc/{pid}/mountinfo")).ok()?;
     let root = mounts
@@ -69,7 +69,7 @@ mod tests {
                 security_options: Some(vec![option.into()]),
                 ..SystemInfo::default()
             };
-            let reason = why_apart(&Address::Socket(folder.path().join("s")), &info).await.unwrap();
+            let reason = reason_for_runner(&Address::Socket(folder.path().join("s")), &info).await.unwrap();
             assert_eq!(reason.is_some(), is_apart, "{name} {option}");
         }
     }

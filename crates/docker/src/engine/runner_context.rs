@@ -11,7 +11,7 @@ pub struct RunnerContext {
     pub(crate) image: String,
     /// Where the engine keeps [`Self::VOLUME`].
     pub(super) mountpoint: PathBuf,
-    /// Those of the command outside, which owns whatever the runner creates.
+    /// The labels of the command outside, which owns whatever the runner creates.
     pub(super) labels: HashMap<String, String>,
 }
 

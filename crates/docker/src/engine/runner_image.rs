@@ -52,7 +52,9 @@ fn name_in_image(path: &Path) -> String {
     for part in path.components() {
         match part {
             Component::Normal(part) => name.push(part),
-            Component::ParentDir => drop(name.pop()),
+            Component::ParentDir => {
+                name.pop();
+            }
             _ => {}
         }
     }

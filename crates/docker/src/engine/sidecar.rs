@@ -102,7 +102,9 @@ impl Engine {
             let mut errors = String::new();
             while let Some(Ok(output)) = stream.next().await {
                 match output {
-                    LogOutput::StdOut { message } => drop(near.write_all(&message).await),
+                    LogOutput::StdOut { message } => {
+                        let _ = near.write_all(&message).await;
+                    }
                     other if errors.len() < WAITING_BYTES => errors += &other.to_string(),
                     _ => {}
                 }

@@ -87,8 +87,8 @@ fn read(path: &Path) -> Result<ConfigFile> {
     Ok(ConfigFile { path: path.to_owned(), text })
 }
 
-/// That of a file in the working folder, and rather a script than its interpreter. Any other word may be a
-/// secret.
+/// The name of a file in the working folder, and rather a script than its interpreter. Any other word may be
+/// a secret.
 fn name_of(line: &str) -> String {
     let files = line.split_whitespace().map(Path::new).filter(|path| path.is_relative() && path.is_file());
     let stem = files

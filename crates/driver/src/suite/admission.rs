@@ -14,7 +14,7 @@ const WEIGHT: u32 = 6;
 const USABLE_SHARE: f64 = 0.95;
 /// In a moving average.
 const SHARE_OF_LATEST: f64 = 0.3;
-/// That of Vault with an audit device on a virtual core, until a run has passed.
+/// How long Vault takes for a read, with an audit device on a virtual core. Assumed until a run has passed.
 const ASSUMED_READ_S: f64 = 0.005;
 /// What an idle node and its observers cost each second, in reads.
 const READS_PER_NODE: f64 = 8.0;

@@ -16,7 +16,7 @@ const VERSION: u32 = 1;
 pub struct HistoryFile {
     version: u32,
     histories: BTreeMap<String, NightHistory>,
-    /// That of tonight's suite and cluster.
+    /// The key of tonight's suite and cluster.
     #[serde(skip)]
     key: String,
 }

@@ -62,8 +62,8 @@ pub struct Plan {
     pub tonight: Vec<SuiteEntry>,
     /// Runs that are scheduled for another night.
     pub left_out: Vec<LeftOut>,
-    /// Those of them that may run if time is left: each scenario before any gets a second backend or version,
-    /// and first those whose turn is furthest away.
+    /// The runs left out that may run if time is left: each scenario before any gets a second backend or
+    /// version, and first those whose turn is furthest away.
     pub spare: Vec<SuiteEntry>,
     /// Number of nights in a full rotation.
     pub nights: u64,

@@ -166,9 +166,10 @@ impl Rewriting<'_> {
             let trust = format!("trusted_certificate {CA_FILE}");
             let options = [&format!("protocols {PROTOCOLS}"), "verify on", "name localhost", &trust];
             lines.extend(options.map(|option| format!("proxy_ssl_{option};")));
-            let client_files =
-                ["certificate", "certificate_key"].iter().filter(|_| self.at.nodes_need_certificate);
-            lines.extend(client_files.map(|part| format!("proxy_ssl_{part} {CERTIFICATE_FILE};")));
+            if self.at.nodes_need_certificate {
+                let parts = ["certificate", "certificate_key"];
+                lines.extend(parts.map(|part| format!("proxy_ssl_{part} {CERTIFICATE_FILE};")));
+            }
         }
         lines
     }

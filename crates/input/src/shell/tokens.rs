@@ -126,7 +126,9 @@ pub(super) fn enclosed_length(bytes: &[u8]) -> Option<usize> {
         let byte = *bytes.get(at)?;
         let inside = awaited.last().copied();
         match byte {
-            _ if inside == Some(byte) => drop(awaited.pop()),
+            _ if inside == Some(byte) => {
+                awaited.pop();
+            }
             _ if inside == Some(b'\'') => {}
             b'\\' => at += 1,
             b'(' | b'{' if inside != Some(b'"') || bytes[at - 1] == b'$' => {

@@ -27,8 +27,8 @@ pub(super) fn of_route(route: &Fact<Route>, server: &ServerFiles) -> Option<Bala
     let Route::Balanced { name, check } = route.value()? else { return None };
     let check = check.as_ref();
     // A guessed check may go to another port, where something else responds.
-    let (failure, all_pass) =
-        check.filter(|_| route.is_known()).and_then(|check| failure(&probe(check)?, server)).unzip();
+    let known_check = if route.is_known() { check } else { None };
+    let (failure, all_pass) = known_check.and_then(|check| failure(&probe(check)?, server)).unzip();
     Some(Balancer {
         kind: BalancerKind::Other(name.clone()),
         check: check.map_or(CheckKind::None, kind),

@@ -48,7 +48,8 @@ pub(super) fn add_access(client: &mut Client, options: &Options, access: &Access
             let is_open = role.is_empty()
                 || role.iter().any(|(key, value)| key.starts_with("allow") && value.is_none());
             if !has_gap(path) {
-                client.files.pki_roles.insert(path.clone(), known.filter(|_| !is_open).collect());
+                let limits = if is_open { Default::default() } else { known.collect() };
+                client.files.pki_roles.insert(path.clone(), limits);
             }
         }
     }

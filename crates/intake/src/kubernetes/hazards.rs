@@ -52,7 +52,8 @@ fn machines(pod: &Node) -> Vec<Observation> {
     let selected = pod.entries_at("nodeSelector").iter();
     let terms =
         pod.list("affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms");
-    let rules = terms.iter().filter(|_| terms.len() == 1).flat_map(|term| term.list("matchExpressions"));
+    let only_term = if terms.len() == 1 { terms.first() } else { None };
+    let rules = only_term.into_iter().flat_map(|term| term.list("matchExpressions"));
     let required = rules.filter_map(|rule| match (rule.text("operator")?, rule.list("values")) {
         ("In", [value]) => Some((rule.text("key")?, value)),
         _ => None,

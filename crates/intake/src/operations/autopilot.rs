@@ -19,9 +19,10 @@ const MAINTENANCE: Span = Span::from_secs(600);
 const REPLACEMENT: Span = Span::from_secs(3_600);
 
 pub(super) fn read_command(command: &Command, operations: &mut Operations) -> Option<FileRole> {
-    let words = command.after(&["autopilot", "set-config"]).or(command
-        .after(&["sys/storage/raft/autopilot/configuration"])
-        .filter(|_| command.has_any(&["write"])))?;
+    let words = match command.after(&["autopilot", "set-config"]) {
+        None if command.has_any(&["write"]) => command.after(&["sys/storage/raft/autopilot/configuration"]),
+        words => words,
+    }?;
     let words: Vec<_> = words.iter().map(|word| word.replacen("--", "-", 1)).collect();
     let given = |key: &str| match format!("-{}", key.replace('_', "-")) {
         flag if key == "cleanup_dead_servers" && words.contains(&flag) => Some("true".to_owned()),

@@ -109,7 +109,7 @@ pub(super) fn subject(command: &Command) -> Option<Subject> {
                 .any(|word| ["-t", "-T", "--table", "--exclude"].iter().any(|flag| word.starts_with(flag)));
             Subject::Database {
                 storage: "postgresql",
-                name: database(name.filter(|_| !is_partial).unwrap_or(UNKNOWN)),
+                name: database(if is_partial { UNKNOWN } else { name.unwrap_or(UNKNOWN) }),
             }
         } else if let Some(arguments) = command.arguments_of(&["mysqldump", "mariadb-dump"]) {
             let named = |name: &&str| Subject::Database { storage: "mysql", name: database(name) };

@@ -16,7 +16,7 @@ pub(super) enum Fate {
     Deleted,
 }
 
-/// That of the file which a command writes, among all the commands of its run.
+/// The fate of the file which a command writes, among all the commands of its run.
 pub(super) fn fate(file: &str, command: &Command, all: &[Command]) -> Fate {
     let mut file = file.to_owned();
     for later in command.later(all) {

@@ -178,9 +178,10 @@ fn expiry(rule: &Value) -> Option<Expiry> {
     if is("status", "Disabled") || is("enabled", "false") {
         return None;
     }
+    let age_at_deletion = if is("action.type", "Delete") { rule.get("condition.age") } else { None };
     let days = rule
         .get("expiration.days")
-        .or(rule.get("condition.age").filter(|_| is("action.type", "Delete")))
+        .or(age_at_deletion)
         .or(rule.get("actions.base_blob.delete_after_days_since_modification_greater_than"))?;
     let days = Located {
         value: days.parsed().filter(|days| *days > 0)?,

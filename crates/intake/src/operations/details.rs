@@ -25,8 +25,11 @@ pub(crate) fn add_details(facts: &Facts, operations: &mut Operations, setting: &
 matches!(&device.value, AuditDevice::File(folder) if folder.is_relative() || has_gap(&folder.to_string_lossy()))
 });
     let is_tidied = || tree.mentions_any(&["/tidy", "auto-tidy", "auto_tidy", "tidy_cert_store", ".tidy("]);
-    details
-        .saw(Property::UntidiedCertificates, notes.access.storing_pki_role.clone().filter(|_| !is_tidied()));
+    let untidied = match &notes.access.storing_pki_role {
+        Some(role) if !is_tidied() => Some(role.clone()),
+        _ => None,
+    };
+    details.saw(Property::UntidiedCertificates, untidied);
     let mut database = notes.database.clone();
     if let Some(Located { value: false, location }) = operations.synchronous_commit.clone() {
         database.turned_off.push(Located { value: "synchronous_commit", location });

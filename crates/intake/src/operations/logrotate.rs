@@ -14,7 +14,7 @@ const SCRIPTS_BEFORE: [&str; 3] = ["firstaction", "prerotate", "preremove"];
 const SCRIPTS_AFTER: [&str; 2] = ["postrotate", "lastaction"];
 const PER_MONTH: [(&str, f64); 5] =
     [("hourly", 720.0), ("daily", 30.0), ("weekly", 4.3), ("monthly", 1.0), ("yearly", 0.08)];
-/// Those that are followed or change nothing for the server. Each may begin with `no`.
+/// The options that are followed or change nothing for the server. Each may begin with `no`.
 const OPTIONS: &str = "addextension compress compresscmd compressext compressoptions copytruncate create \
                        createolddir daily dateext dateformat datehourago dateyesterday delaycompress \
                        extension hourly ifempty include mail mailfirst maillast maxage maxsize minage \

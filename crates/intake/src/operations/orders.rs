@@ -28,10 +28,14 @@ pub(super) fn of_script(script: &Source, machine: &Shell) -> Vec<Order> {
     let mut run = Shell::default();
     run.files = machine.files.clone();
     run.run_by_hand(script);
-    let of_each = (run.commands.iter().enumerate()).flat_map(|(index, command)| {
-        of_command(command, &run.commands[..index]).unwrap_or(vec![Order::NotUnderstood])
-    });
-    of_each.chain(run.is_cut_short.then_some(Order::NotUnderstood)).collect()
+    let mut orders = Vec::new();
+    for (index, command) in run.commands.iter().enumerate() {
+        orders.extend(of_command(command, &run.commands[..index]).unwrap_or(vec![Order::NotUnderstood]));
+    }
+    if run.is_cut_short {
+        orders.push(Order::NotUnderstood);
+    }
+    orders
 }
 
 /// `None` for a drop-in that leaves the reload to a unit which is not among the files.
@@ -56,11 +60,11 @@ pub(super) fn of_unit(unit: &Unit, machine: &Shell, uncertainty: Uncertainty) ->
         user: unit.text("Service.User").unwrap_or_default().to_owned(),
         restart: unit.text("Service.Restart").unwrap_or(if unit.is_drop_in { "" } else { "no" }).to_owned(),
         reload,
-        is_doubted: uncertainty.is_some(),
+        is_uncertain: uncertainty.is_some(),
     })
 }
 
-/// `None` if it is not understood.
+/// `None` if the command is not understood.
 fn of_command(command: &Command, earlier: &[Command]) -> Option<Vec<Order>> {
     let arguments = &command.words[1..];
     let unit = |name: &&str| Recipient::Unit(name.trim_end_matches(".service").to_owned());
@@ -117,16 +121,18 @@ fn printed_process(command: &Command) -> Option<Recipient> {
     }
 }
 
-/// `None` if the files do not decide it.
+/// What the orders do to the server. `None` if the files do not decide that.
 pub(super) fn outcome(orders: &[Order], deployment: &Deployment, node: &Node) -> Option<OrderOutcome> {
     let product = deployment.facts.product.value().copied();
-    let under = |unit| Receiver { unit, product, pid_file: node.option("pid_file") }.follow(orders);
+    let outcome_under = |unit| Receiver { unit, product, pid_file: node.option("pid_file") }.follow(orders);
     let units = &deployment.operations.upkeep.units;
-    under(units.first()).filter(|first| units.iter().all(|unit| under(Some(unit)) == Some(*first)))
+    let first = outcome_under(units.first())?;
+    let all_agree = units.iter().all(|unit| outcome_under(Some(unit)) == Some(first));
+    if all_agree { Some(first) } else { None }
 }
 
 struct Receiver<'u> {
-    /// Without one, the server is taken to have the unit of its maker's package.
+    /// Without a unit, the server is taken to have the unit of its maker's package.
     unit: Option<&'u UnitControl>,
     product: Option<Product>,
     pid_file: Option<String>,
@@ -145,10 +151,10 @@ impl Receiver<'_> {
         if outcomes.len() <= 1 { Some(outcomes.pop().unwrap_or(OrderOutcome::Nothing)) } else { None }
     }
 
-    /// `None` if it may be another name of the server.
+    /// Whether the recipient is the server. `None` if the recipient's name may be another name of the server.
     fn is_meant(&self, recipient: &Recipient) -> Option<bool> {
         let unit = self.unit.and_then(|unit| unit.name.strip_suffix(".service"));
-        let (name, recipient_process) = match recipient {
+        let (name, name_of_server) = match recipient {
             Recipient::MainProcess => return Some(true),
             Recipient::Unit(name) => (name, unit.or(self.product.map(Product::name))?),
             Recipient::Program(name) => (name, if self.product? == Product::Vault { "vault" } else { "bao" }),
@@ -156,7 +162,7 @@ impl Receiver<'_> {
         };
         let is_other =
             !names_the_server(name) && !has_gap(name) && (unit.is_some() || name.contains("syslog"));
-        if name == recipient_process || is_other { Some(name == recipient_process) } else { None }
+        if name == name_of_server || is_other { Some(name == name_of_server) } else { None }
     }
 
     fn obey(&self, verb: Verb) -> Option<OrderOutcome> {
@@ -164,7 +170,7 @@ impl Receiver<'_> {
             (Verb::Hangup, _) | (Verb::Reload | Verb::ReloadOrRestart, None) => Some(OrderOutcome::Reloads),
             (Verb::Restart, _) => Some(OrderOutcome::Restarts),
             (Verb::Stop, _) => Some(OrderOutcome::StaysDown),
-            (_, None | Some(UnitControl { is_doubted: true, .. })) => None,
+            (_, None | Some(UnitControl { is_uncertain: true, .. })) => None,
             (Verb::Terminate, Some(unit)) => match &*unit.restart {
                 "always" | "on-success" => Some(OrderOutcome::Restarts),
                 "no" | "on-failure" | "on-abnormal" | "on-abort" => Some(OrderOutcome::StaysDown),

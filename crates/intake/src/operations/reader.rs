@@ -30,7 +30,7 @@ pub(super) struct Reader<'r> {
     /// With the files that commands can reach.
     pub machine: Shell<'r>,
     pub operations: &'r mut Operations,
-    /// That of the text that is being read.
+    /// The uncertainty of the text that is being read.
     pub uncertainty: Uncertainty,
     pub taken: Vec<TakenFile>,
     /// The scripts that something runs.

@@ -301,7 +301,7 @@ fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
 /// it.
 fn restarts(unit: &Unit) -> Option<Located<bool>> {
     let restart = unit.get("Service.Restart");
-    let option = restart.or(unit.get("Service.ExecStart").filter(|_| !unit.is_drop_in))?;
+    let option = if unit.is_drop_in { restart? } else { restart.or(unit.get("Service.ExecStart"))? };
     let value = matches!(&*option.value, "always" | "on-failure");
     if restart.is_none_or(|option| !has_gap(&option.value)) {
         Some(Located { value, location: option.location.clone() })

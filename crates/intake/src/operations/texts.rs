@@ -38,7 +38,7 @@ const ASIDE: &str = "test tests testdata e2e fixtures molecule example examples 
 
 struct Item<'s> {
     source: &'s Source,
-    /// That on its machine if that is known, and else that of its file.
+    /// The path on its machine if that is known, and else that of its file.
     path: PathBuf,
     is_installed: bool,
     uncertainty: Uncertainty,
@@ -173,7 +173,7 @@ fn read_triggers(items: &[Item], reader: &mut Reader) {
     }
 }
 
-/// Those of the texts in use that are about systemd, without comments.
+/// The lines of the texts in use that are about systemd, without comments.
 fn systemd_lines<'s>(items: &[Item<'s>]) -> impl Iterator<Item = &'s str> {
     let in_use = items.iter().filter(|item| item.is_installed || item.uncertainty.is_none());
     let texts = in_use

@@ -89,7 +89,7 @@ impl Unit {
         all.split_off(all.iter().rposition(|option| option.value.is_empty()).map_or(0, |index| index + 1))
     }
 
-    /// Those that no empty value has dropped.
+    /// The directives that no empty value has dropped.
     pub fn directives(&self) -> impl Iterator<Item = (&str, &Located<String>)> {
         let keys: BTreeSet<_> = self.options.iter().map(|(key, _)| key.as_str()).collect();
         keys.into_iter().flat_map(|key| self.all(key).into_iter().map(move |option| (key, option)))

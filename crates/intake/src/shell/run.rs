@@ -182,7 +182,9 @@ impl Shell<'_> {
             }
             StatementKind::Group(block) => return self.block(block),
             StatementKind::Subshell(block) => return self.in_subshell(|shell| shell.block(block)),
-            StatementKind::Function { name, body } => drop(self.functions.insert(name.clone(), body.clone())),
+            StatementKind::Function { name, body } => {
+                self.functions.insert(name.clone(), body.clone());
+            }
             StatementKind::If { condition, then, otherwise } => {
                 let status = self.block(condition);
                 for (holds, block) in [(true, then), (false, otherwise)] {
@@ -368,7 +370,9 @@ impl Shell<'_> {
         };
         let environment =
             self.variables.values.iter().filter(|(name, value)| matters(name) && !value.is_empty());
-        let policy = match words.last().filter(|_| words.windows(2).any(|pair| pair == ["policy", "write"])) {
+        let writes_policy = words.windows(2).any(|pair| pair == ["policy", "write"]);
+        let policy_file = if writes_policy { words.last() } else { None };
+        let policy = match policy_file {
             Some(file) if file == "-" => self.input.clone(),
             file => file.and_then(|file| self.files.find(file, &location.file)),
         };

@@ -49,7 +49,9 @@ pub fn hosts(
         note_foreign_name(names, configuration, process);
         process.supervisor.unseals =
             deployment.is_on_kubernetes && facts.unseal.value() == Some(&Unsealer::Program);
-        if let Some(seal) = nodes[0].config.seal.as_ref().filter(|_| nodes[0].stanzas("seal").is_empty()) {
+        if let Some(seal) = &nodes[0].config.seal
+            && nodes[0].stanzas("seal").is_empty()
+        {
             let mut stanza = format!("seal \"{seal}\" {{}}\n");
             if process.variable("SEAL_TYPE") != Some(seal) {
                 let done = "A transit seal stood in for yours, which no configuration shows.";

@@ -20,8 +20,10 @@ impl Scopes {
 
     /// The environments, such as `prod-eu`, for which a file in this place may be rendered.
     pub fn environments(&self, location: &Location) -> BTreeSet<String> {
-        let labels = self.0.iter().filter_map(|(location, _)| label(location));
-        labels.filter(|_| location.environment().is_none()).collect()
+        if location.environment().is_some() {
+            return BTreeSet::new();
+        }
+        self.0.iter().filter_map(|(location, _)| label(location)).collect()
     }
 
     /// The files that hold for a place, the weakest first.

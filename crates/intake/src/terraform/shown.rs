@@ -284,7 +284,8 @@ impl Reader<'_> {
                 let keys: BTreeSet<_> = members(known).chain(members(unknown)).map(|(key, _)| key).collect();
                 Value::map(keys.into_iter().filter_map(|key| {
                     let expression = if is_whole { expression } else { &expression[key] };
-                    let value = match known[key].as_str().filter(|_| SCRIPTS.contains(&key.as_str())) {
+                    let script = if SCRIPTS.contains(&key.as_str()) { known[key].as_str() } else { None };
+                    let value = match script {
                         Some(script) => self.script(script),
                         // Nothing sets it, so it gets the cloud's default.
                         None if unknown[key] == true && expression.is_null() && key != "value" => {

@@ -11,7 +11,7 @@ const SCRAPE_MS: f64 = 1_000.0;
 type Period<T> = (f64, f64, T);
 
 impl Facts<'_> {
-    /// Those after the warm-up: the outages, and then those of nodes, each sorted by their start.
+    /// The incidents after the warm-up: the outages, and then those of nodes, each sorted by their start.
     pub(crate) fn incidents(&self) -> Vec<Incident> {
         let mut of_nodes: Vec<Incident> =
             self.roles.iter().flat_map(|track| self.node_incidents(track)).collect();

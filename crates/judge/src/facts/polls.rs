@@ -22,7 +22,7 @@ impl HealthCheck {
     }
 }
 
-/// Those of each node, in the order of the journal.
+/// The polls of each node, in the order of the journal.
 #[derive(Default)]
 pub struct HealthChecks(BTreeMap<NodeId, Vec<HealthCheck>>);
 

@@ -10,8 +10,12 @@ impl Facts<'_> {
         let mut removed = BTreeMap::new();
         for (t_ms, event) in self.events() {
             match event {
-                Event::Membership { node, is_member: false } => drop(removed.insert(node, t_ms)),
-                Event::Membership { node, is_member: true } => drop(removed.remove(node)),
+                Event::Membership { node, is_member: false } => {
+                    removed.insert(node, t_ms);
+                }
+                Event::Membership { node, is_member: true } => {
+                    removed.remove(node);
+                }
                 _ => {}
             }
         }

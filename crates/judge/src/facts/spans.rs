@@ -5,7 +5,7 @@
 pub struct Spans<T> {
     /// Sorted by start, each with the latest end up to it.
     closed: Vec<(f64, f64, f64, T)>,
-    /// Those without an end, which would make every search go back to them.
+    /// The spans without an end, which would make every search go back to them.
     open: Vec<(f64, T)>,
 }
 
@@ -29,7 +29,7 @@ impl<T> FromIterator<(f64, f64, T)> for Spans<T> {
 }
 
 impl<T> Spans<T> {
-    /// Those that begin at or before `to_ms`, and end at or after `from_ms`. In no order.
+    /// The spans that begin at or before `to_ms`, and end at or after `from_ms`. In no order.
     pub fn touching(&self, from_ms: f64, to_ms: f64) -> impl Iterator<Item = &T> {
         let begun = &self.closed[..self.closed.partition_point(|span| span.0 <= to_ms)];
         let closed = begun

@@ -131,7 +131,7 @@ pub struct Staleness {
     pub noticed: u64,
     pub(super) own_writes: u64,
     pub oldest: Option<Stale>,
-    /// Those that a client noticed and that break the promise, the oldest first.
+    /// The stale reads that a client noticed and that break the promise, the oldest first.
     pub beyond: First<(Reverse<u64>, u64), Stale>,
     /// By key, and by the place of the later write.
     pub backwards: First<(u32, u32), [KeyOp; 2]>,

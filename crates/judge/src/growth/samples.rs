@@ -25,7 +25,7 @@ impl Sample<'_> {
 pub struct Samples<'r> {
     /// In order of time.
     pub all: Vec<Sample<'r>>,
-    /// Those under load while no fault waited for its heal. What piles up during a fault is no leak.
+    /// The samples under load while no fault waited for its heal. What piles up during a fault is no leak.
     pub calm: Vec<Sample<'r>>,
     pub load_from_ms: f64,
     pub load_until_ms: f64,

@@ -27,7 +27,7 @@ pub struct Keyed {
 
 #[derive(Default)]
 struct Keys {
-    /// Those that fit into a chunk together.
+    /// The keys that fit into a chunk together.
     groups: Vec<RangeInclusive<u32>>,
     hot: Vec<(u32, Plan)>,
 }
@@ -186,7 +186,7 @@ enum Source<'k> {
 /// sent.
 pub struct Chunk<'c> {
     pub ops: &'c [KeyOp],
-    /// Those of them that store a version, whatever their outcome. Several checkers need no others.
+    /// The requests that store a version, whatever their outcome. Several checkers need no others.
     pub writes: &'c [&'c KeyOp],
     pub others: &'c [&'c KeyOp],
     pub is_last: bool,

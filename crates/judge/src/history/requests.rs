@@ -41,7 +41,7 @@ impl<'h> Request<'h> {
         Self { id, due_us, sent_us, done_us, at, shape: &shapes[shape as usize], number, time_us: row[TIME] }
     }
 
-    /// That by which its [`Requests`] are sorted.
+    /// The key by which its [`Requests`] are sorted.
     pub fn order(&self) -> (u64, u64) {
         (self.time_us, self.id)
     }
@@ -127,7 +127,7 @@ impl<'h> Requests<'h> {
         self.sorted(0..u64::MAX)
     }
 
-    /// Those whose time is in `[start_ms, end_ms)`.
+    /// The requests whose time is in `[start_ms, end_ms)`.
     pub fn within(&self, start_ms: f64, end_ms: f64) -> Sorted<'h> {
         self.sorted(us_from(start_ms)..us_from(end_ms))
     }
@@ -153,7 +153,7 @@ impl<'h> Requests<'h> {
         })
     }
 
-    /// Those that were sent in `[from_ms, until_ms]`.
+    /// The requests that were sent in `[from_ms, until_ms]`.
     pub fn sent_within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = Request<'h>> + use<'h> {
         let sent_us = us_from(from_ms)..us_from(until_ms.next_up());
         let first_us = self.timelines.iter().map(|timeline| timeline.first_time_us(sent_us.start)).min();

@@ -140,12 +140,13 @@ impl Timeline {
         let Some((first, last)) = order.first().zip(order.last()) else { return };
         let first_us = rows[*first][TIME];
         let last_us = rows[*last][TIME];
+        let served = self.served.take();
         self.blocks.push(Summary {
             range: pack(rows, order.into_iter(), scratch),
             first_us,
             last_us,
             counts: std::mem::take(&mut self.counts),
-            served: self.served.take().filter(|_| !self.has_pause),
+            served: if self.has_pause { None } else { served },
             first_from_here_us: first_us,
             last_until_here_us: self.blocks.last().map_or(0, |before| before.last_until_here_us).max(last_us),
             sent_until_here_us: self.last_sent_us,

@@ -19,7 +19,7 @@ pub struct KnownFindings<'a> {
     findings: Vec<&'a KnownFinding>,
     /// By id, those that are listed only for another version, with that version.
     inherited: BTreeMap<&'a str, String>,
-    /// Those that were first seen in a later release. This one need not have them.
+    /// The findings that were first seen in a later release. This one need not have them.
     optional: Vec<&'a str>,
     scenario: &'a str,
     /// Whether the run is valid. Only then must every `always` finding occur.

@@ -45,7 +45,7 @@ impl<'f> Sent<'f> {
         Self::by(facts, |_| true)
     }
 
-    /// Those of the loads that use this kind of connection.
+    /// The writes of the loads that use this kind of connection.
     pub fn over(facts: &'f Facts, connections: Connections) -> Self {
         Self::by(facts, |load| load.connections == connections)
     }
@@ -68,7 +68,7 @@ impl<'f> Sent<'f> {
         Self { sources: loads.map(|load| facts.of_load(load)).collect(), counts }
     }
 
-    /// Those that were sent in `[from_ms, until_ms]`, one load after the other.
+    /// The writes that were sent in `[from_ms, until_ms]`, one load after the other.
     pub fn within(&self, from_ms: f64, until_ms: f64) -> impl Iterator<Item = Request<'f>> {
         let ops = self.sources.iter().flat_map(move |source| source.sent_within(from_ms, until_ms));
         ops.filter(|op| (self.counts)(op))

@@ -123,7 +123,8 @@ pub fn check(facts: &Facts) -> Checked {
                 None
             }
         };
-        match under.filter(|_| gives_up(defect)).or_else(damaged) {
+        let cause = if gives_up(defect) { under } else { None };
+        match cause.or_else(damaged) {
             Some(fault) => notes.push(format!("{} {} under {fault}", defect.node, defect.kind.words())),
             None => violations.push(describe_defect(finding)),
         }

@@ -14,7 +14,7 @@ const EVIDENCE_MAX: usize = 3;
 #[derive(Default)]
 pub struct Service {
     pub requests: usize,
-    /// Those that failed in a way that a busy machine can cause, and the others.
+    /// The requests that failed in a way that a busy machine can cause, and the others.
     unserved: [Unserved; 2],
 }
 

@@ -235,7 +235,7 @@ fn borrowed_promise(promise: &JudgedPromise) -> Option<Observation> {
     Some(observation)
 }
 
-/// Those that a run alone has replaced.
+/// The runs that a run alone has replaced.
 fn crowded_out_runs(night: &Night) -> Vec<Observation> {
     let observe = |run: &&NightRun| {
         let mut observation =

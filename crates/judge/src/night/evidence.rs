@@ -38,7 +38,7 @@ pub struct NightEvidence {
     /// The places at which tonight's files differ from the earlier ones.
     pub edits: Vec<String>,
     pub why_no_baseline: Option<String>,
-    /// That of the twin's files, unless they have changes that are not committed.
+    /// The commit of the twin's files, unless they have changes that are not committed.
     pub commit: Option<String>,
     pub accepted: Vec<AcceptedCheck>,
     /// The limits on latency that built-in scenarios expect, and the team has not promised.

@@ -39,7 +39,8 @@ impl NightEvidence {
         let night = &Night::new(self, suite);
         let promises: Vec<_> = self.promises.iter().map(|promise| promises::judge(night, promise)).collect();
         let since_last_night = self.changes_from(&self.history.settings);
-        let change = match self.settings(&self.runs).filter(|_| !since_last_night.is_empty()) {
+        let change = match self.settings(&self.runs) {
+            _ if since_last_night.is_empty() => ClusterChange::None,
             Some(now) if now.get(VERSION) != self.history.settings.get(VERSION) => ClusterChange::Version,
             Some(_) => ClusterChange::Settings,
             None => ClusterChange::None,
@@ -164,7 +165,7 @@ impl NightEvidence {
         }
     }
 
-    /// Those of earlier nights, and every failure that came and went tonight.
+    /// The flaky failures of earlier nights, and every failure that came and went tonight.
     fn flaky_failures(&self, report: &SloReport) -> Vec<FlakyFailure> {
         let nights = self.history.nights;
         let mut all = self.history.flaky.clone();
@@ -178,7 +179,7 @@ impl NightEvidence {
         all
     }
 
-    /// Those of the first scenario, because others set the cluster up in their own ways.
+    /// The settings of the first scenario, because others set the cluster up in their own ways.
     fn settings<'r>(&self, runs: &'r [NightRun]) -> Option<&'r Settings> {
         let first = Some(&runs.first()?.listed.item).filter(|item| item.group == self.benchmark)?;
         runs.iter()

@@ -66,12 +66,16 @@ fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) ->
     notes.sort_by_key(|(verdict, _)| Reverse(*verdict));
     let more = notes.drain(NOTES_MAX.min(notes.len())..).count();
     let of_incidents: Account = incidents.iter().map(|row| row.verdict).collect();
-    let notes = (of_incidents.undecided_clause("incident").into_iter())
-        .chain(notes.into_iter().map(|(_, text)| text))
-        .chain((more > 0).then(|| format!("{more} more in the report")))
-        .chain(uncertainties.into_iter().filter(|_| verdict == Verdict::Inconclusive))
-        .chain(asides);
-    let note = notes.collect::<Vec<_>>().join("; ");
+    let mut clauses: Vec<_> = of_incidents.undecided_clause("incident").into_iter().collect();
+    clauses.extend(notes.into_iter().map(|(_, text)| text));
+    if more > 0 {
+        clauses.push(format!("{more} more in the report"));
+    }
+    if verdict == Verdict::Inconclusive {
+        clauses.extend(uncertainties);
+    }
+    clauses.extend(asides);
+    let note = clauses.join("; ");
     let part = |(verdict, text): &(Verdict, String)| {
         let share = if *verdict == Verdict::Pass { 100.0 } else { 0.0 };
         Measurement { verdict: *verdict, ..Measurement::exact(&bound, share) }.breakdown(text)
@@ -144,8 +148,12 @@ fn fired(facts: &Facts, rule: &RuleSeen, row: &AlertRow, incidents: &[IncidentRo
     let applied = || facts.faults.iter().filter(|fault| fault.applied.is_some());
     let onset_ms = applied().map(|fault| fault.requested_ms).fold(f64::INFINITY, f64::min);
     let early: Vec<_> = all.iter().copied().filter(|(firing_ms, _)| *firing_ms < onset_ms).collect();
-    let Some(fault_ms) = row.fault_ms.filter(|_| early.is_empty()) else {
-        return (Verdict::Fail, format!("{name} fired{} before anything had happened", instances(&early)));
+    let fault_ms = match row.fault_ms {
+        Some(fault_ms) if early.is_empty() => fault_ms,
+        _ => {
+            let reason = format!("{name} fired{} before anything had happened", instances(&early));
+            return (Verdict::Fail, reason);
+        }
     };
     let when = |firings: &[(f64, &Activation)]| {
         let (firing_ms, first) = firings[0];

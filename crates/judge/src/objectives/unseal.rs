@@ -75,7 +75,8 @@ fn way_back(back: &NodeRestart, facts: &Facts) -> Option<String> {
     };
     let kms_back_ms = facts.faults.iter().filter(|fault| fault.target == Target::Kms);
     let kms_back_ms = kms_back_ms.filter_map(FaultFact::healed_ms).reduce(f64::max);
-    Some(match kms_back_ms.filter(|_| back.opened) {
+    Some(match kms_back_ms {
+        _ if !back.opened => did,
         Some(back_ms) if back.at_ms > back_ms => {
             format!("{did}, unsealed {:.1} s after the KMS was back", (back.at_ms - back_ms) / 1e3)
         }

@@ -74,7 +74,9 @@ fn plant(rng: &mut ChaCha12Rng, history: &mut Vec<Operation>) {
             op.done_us = other.done_us;
         }
         7 => op.request.clone_from(&other.request),
-        _ => drop(history.remove(index)),
+        _ => {
+            history.remove(index);
+        }
     }
 }
 

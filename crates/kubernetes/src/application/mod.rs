@@ -117,7 +117,9 @@ async fn prepare(
     {
         // It is the user's.
         Err(error) if error.is_code(409) => {}
-        created => drop(created?),
+        created => {
+            created?;
+        }
     }
     let has_tls = !files.is_empty();
     if has_tls {

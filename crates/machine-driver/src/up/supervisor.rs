@@ -161,7 +161,9 @@ fn write_pids(
         let path = pid_file(folder, &node.id);
         match pid {
             Some(pid) => folder.write(&path, format!("{pid}\n").as_bytes())?,
-            None => drop(std::fs::remove_file(&path)),
+            None => {
+                let _ = std::fs::remove_file(&path);
+            }
         }
     }
     Ok(())

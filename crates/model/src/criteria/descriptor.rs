@@ -34,9 +34,9 @@ pub(super) const SEARCHES_FOR_SECRETS: Option<&str> =
 
 /// Which runs produce data for a criterion that their scenario does not expect.
 pub enum Applies {
-    /// Those that could expect it.
+    /// The runs that could expect it.
     IfPossible,
-    /// Those with these preconditions, which are weaker than `requires`.
+    /// The runs with these preconditions, which are weaker than `requires`.
     With(&'static [Precondition]),
     When(fn(&Scenario, BackendKind) -> bool),
     /// None: the data is only collected on request.

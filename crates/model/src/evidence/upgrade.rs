@@ -62,7 +62,7 @@ pub struct RestartTrial {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Rollback {
     pub by: RollbackMethod,
-    /// Those that succeeded, each with its milliseconds.
+    /// The steps that succeeded, each with its milliseconds.
     pub steps: Vec<(RollbackStep, f64)>,
     pub error: Option<String>,
     /// The mounts and policies that the cluster did not have before the upgrade.

@@ -80,7 +80,7 @@ impl PlannedNode {
 /// day.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Procedure {
-    /// That of the snapshot.
+    /// The cluster id of the snapshot.
     pub cluster_id: Option<String>,
     /// 0 if nodes unseal themselves.
     pub key_threshold: usize,

@@ -16,7 +16,7 @@ pub struct SloReport {
     pub verdict: Option<Verdict>,
     pub twin: Option<Provenance>,
     pub promises: Vec<PromiseRow>,
-    /// Those that decide the verdict come first.
+    /// The findings that decide the verdict come first.
     pub findings: Vec<NightFinding>,
     /// How the cluster differs from that of the last night or of `--against`, such as `nodes: 3 → 5` or
     /// `haproxy.cfg:10`.
@@ -119,9 +119,9 @@ pub struct FindingKey {
     pub scenario: String,
     /// The id of a row of the result, or of a benchmark's metric, or [`Self::WHOLE_RUN`].
     pub check: String,
-    /// That of the violation.
+    /// The code of the violation.
     pub code: Option<String>,
-    /// That of the violation too: its action, path or setting.
+    /// The subject of the violation: its action, path or setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub subject: Option<String>,
 }
@@ -188,7 +188,7 @@ pub struct NightFinding {
     pub since_night: u64,
     /// How bad it was then, such as the length of an outage or a count of violations. Null if it has no size.
     pub size: Option<f64>,
-    /// That of `size`. Empty for a count.
+    /// The unit of `size`. Empty for a count.
     #[serde(default)]
     pub unit: String,
     /// The loads or alert rules that missed the objective then.
@@ -277,7 +277,7 @@ pub struct FaultCost {
 pub struct NightHistory {
     pub nights: u32,
     pub promises: Vec<PromiseRow>,
-    /// Those that are still open.
+    /// The findings that are still open.
     pub findings: Vec<NightFinding>,
     #[serde(default)]
     pub flaky: Vec<FlakyFailure>,

@@ -22,7 +22,7 @@ pub struct Backups {
     pub condition: Condition,
     /// The newest of the others that is whole.
     pub previous: Option<(SnapshotFile, Contents)>,
-    /// Those between the two, which are not whole.
+    /// The snapshots between the two, which are not whole.
     pub broken: Vec<PathBuf>,
     /// A file of the folder that is no snapshot, and was changed after the newest one.
     pub newer_file: Option<PathBuf>,

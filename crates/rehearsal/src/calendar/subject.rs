@@ -55,7 +55,7 @@ pub struct Issuing {
     pub role: Value,
     pub needs_csr: bool,
     pub ttl: Option<SignedDuration>,
-    /// Those of the client. Empty if none is known.
+    /// The policies of the client. Empty if none is known.
     pub policies: BTreeSet<String>,
 }
 

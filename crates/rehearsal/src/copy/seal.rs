@@ -47,7 +47,11 @@ pub async fn keeps_failing(seal: &CopySeal) -> String {
     let mut since = Duration::ZERO;
     loop {
         tokio::time::sleep(LOOK_EVERY).await;
-        match seal.failure().filter(|_| failed() > before) {
+        let new_failure = match seal.failure() {
+            Some(failure) if failed() > before => Some(failure),
+            _ => None,
+        };
+        match new_failure {
             Some(failure) if since >= FAILS_FOR => return failure.to_string(),
             Some(_) => since += LOOK_EVERY,
             None => since = Duration::ZERO,

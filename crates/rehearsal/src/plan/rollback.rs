@@ -52,7 +52,7 @@ pub fn restore_steps(cli: Cli, file: &str, keys: Option<&str>) -> [PlanStep; 3] 
 
 pub(super) struct WayBack<'w> {
     pub machines: Machines<'w>,
-    /// Those that run after the upgrade.
+    /// The nodes that run after the upgrade.
     pub nodes: &'w [PlannedNode],
     pub from: &'w CopyServer,
     pub to: &'w CopyServer,
@@ -169,7 +169,7 @@ impl WayBack<'_> {
                     text: format!(
                         "{on_volumes}Keep them, because only they have what was written since the snapshot."
                     ),
-                    commands: self.nodes.iter().filter(|_| !are_pods).map(move_away).collect(),
+                    commands: if are_pods { Vec::new() } else { self.nodes.iter().map(move_away).collect() },
                     check: "no data folder has `vault.db` or `raft`".into(),
                     otherwise: "Start no node that still has its store.".into(),
                     took_ms: None,

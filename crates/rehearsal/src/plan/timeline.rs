@@ -37,7 +37,10 @@ pub fn timeline(method: UpgradeMethod, scenario: &Scenario, is_a_move: bool) -> 
         scenario.deployment.client_path.balancers.iter().any(|balancer| !balancer.kind.is_nginx());
     let has_choice = has_haproxy && nodes >= 3 && method == UpgradeMethod::InPlace;
     let balancer = Some(if has_choice { BalancerHandling::Cheapest } else { BalancerHandling::Ignore });
-    let undone = [step(Upgrade, Target::Follower), step(Downgrade, Target::Each)];
-    let all = undone.into_iter().filter(|_| nodes >= 3 && !is_a_move).chain([step(Upgrade, Target::Each)]);
-    all.map(|step| Step { balancer, ..step }).collect()
+    let mut steps = Vec::new();
+    if nodes >= 3 && !is_a_move {
+        steps.extend([step(Upgrade, Target::Follower), step(Downgrade, Target::Each)]);
+    }
+    steps.push(step(Upgrade, Target::Each));
+    steps.into_iter().map(|step| Step { balancer, ..step }).collect()
 }

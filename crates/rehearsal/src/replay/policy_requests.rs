@@ -55,7 +55,7 @@ pub struct Class {
     /// The unusual characters in the values of its entity.
     pub unusual: BTreeSet<char>,
     has_changed_values: bool,
-    /// Those that it has on one side only.
+    /// The policies that it has on one side only.
     changed_policies: BTreeSet<String>,
     is_batch: bool,
     has_entity: bool,

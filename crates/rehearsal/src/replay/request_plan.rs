@@ -183,9 +183,9 @@ impl<'s> Plan<'s> {
                 }
             };
             let has_token = number == ANONYMOUS || clients[number].token.is_some();
-            let Some((mut request, fallback)) =
-                audit_replay::to_send(&logged, &clients[number], rules).filter(|_| has_token)
-            else {
+            let to_send =
+                if has_token { audit_replay::to_send(&logged, &clients[number], rules) } else { None };
+            let Some((mut request, fallback)) = to_send else {
                 audit_replay::count(share, LogFate::UnknownClient, logged.times);
                 continue;
             };
@@ -198,7 +198,8 @@ impl<'s> Plan<'s> {
             let is_given = logged.outcome == auditlog::LoggedOutcome::Succeeded;
             self.add(number, Source::Behind { times: logged.times }, roles.filter(|_| is_given).cloned());
             let is_read = is_given && !request.operation.writes();
-            for stand_in in stand_ins.get(&number).filter(|_| is_read).into_iter().flatten() {
+            let readers = if is_read { stand_ins.get(&number) } else { None };
+            for stand_in in readers.into_iter().flatten() {
                 self.add(*stand_in, Source::Behind { times: logged.times }, [request.clone()]);
             }
             let source = Source::Log { times: logged.times, outcome: logged.outcome };

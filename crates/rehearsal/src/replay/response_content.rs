@@ -154,7 +154,7 @@ impl Content {
     }
 }
 
-/// Those that both products have. Lists are left out, because real requests show them better.
+/// The capabilities that both products have. Lists are left out, because real requests show them better.
 pub fn capabilities(data: &Value) -> BTreeSet<String> {
     let held = strings(&data["capabilities"]);
     let compared = ["create", "read", "update", "patch", "delete", "sudo"].into_iter();

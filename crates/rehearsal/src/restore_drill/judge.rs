@@ -64,7 +64,7 @@ pub fn judge_restore(
         interval_ms: compare::interval_ms(backups),
         writes_per_second: loss.rate.as_ref().map(|rate| rate.per_second),
         write_rate_source: loss.rate.as_ref().map(|rate| rate.source),
-        lost_writes: loss.writes().filter(|_| is_whole),
+        lost_writes: if is_whole { loss.writes() } else { None },
     };
     if is_whole {
         report.checks.extend([restores(plan, facts), entries_readable(&report, plan), loss.check(plan)]);

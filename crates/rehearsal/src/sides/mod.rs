@@ -148,7 +148,10 @@ impl<'s> Side<'s> {
         name: &'static str,
     ) -> Result<Self, Aborted> {
         let mut scenario = sandbox.job.run.scenario.clone();
-        let rollout = scenario.deployment.rehearsal.take().filter(|_| name == AFTER).unwrap_or_default();
+        let rollout = match scenario.deployment.rehearsal.take() {
+            Some(rollout) if name == AFTER => rollout,
+            _ => Default::default(),
+        };
         scenario.deployment.config = rollout.config.or(scenario.deployment.config);
         let node = SingleNode::prepare(&sandbox.copied, server.program(), &scenario, folder).map_err(ours)?;
         if let Some(plugins) = &scenario.deployment.next_plugins

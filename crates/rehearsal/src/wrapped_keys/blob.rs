@@ -11,8 +11,8 @@ const KEY_INFO: u64 = 5;
 /// In `KEY_INFO`.
 const KEY_ID: u64 = 3;
 const WRAPPED_KEY: u64 = 5;
-const OF_A_NUMBER: u64 = 0;
-const OF_BYTES: u64 = 2;
+const WIRE_TYPE_VARINT: u64 = 0;
+const WIRE_TYPE_BYTES: u64 = 2;
 
 pub struct Blob<'v> {
     ciphertext: &'v [u8],
@@ -62,8 +62,11 @@ fn fields(mut message: &[u8]) -> Option<BTreeMap<u64, &[u8]>> {
         let tag = number(&mut message).ok()?;
         let value = number(&mut message).ok()?;
         match tag & 7 {
-            OF_A_NUMBER => {}
-            OF_BYTES => drop(found.insert(tag >> 3, message.split_off(..usize::try_from(value).ok()?)?)),
+            WIRE_TYPE_VARINT => {}
+            WIRE_TYPE_BYTES => {
+                let length = usize::try_from(value).ok()?;
+                found.insert(tag >> 3, message.split_off(..length)?);
+            }
             _ => return None,
         }
     }
@@ -71,7 +74,7 @@ fn fields(mut message: &[u8]) -> Option<BTreeMap<u64, &[u8]>> {
 }
 
 pub fn bytes_field(number: u64, bytes: &[u8]) -> Vec<u8> {
-    [varint(number << 3 | OF_BYTES), varint(bytes.len() as u64), bytes.to_vec()].concat()
+    [varint(number << 3 | WIRE_TYPE_BYTES), varint(bytes.len() as u64), bytes.to_vec()].concat()
 }
 
 pub fn varint(mut number: u64) -> Vec<u8> {

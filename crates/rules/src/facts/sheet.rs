@@ -173,7 +173,7 @@ impl Facts {
             value: written.map(|written| written.description),
             location: fact.location().cloned(),
             reason,
-            question: self.question(name).filter(|_| !fact.is_known()),
+            question: if fact.is_known() { None } else { self.question(name) },
         }
     }
 }

@@ -124,7 +124,7 @@ impl RunningPath {
         self.recorders.clear();
     }
 
-    /// That of the first balancer.
+    /// The runtime API of the first balancer.
     pub(crate) fn haproxy(&self) -> Option<crate::haproxy::RuntimeApi> {
         self.balancers.first()?.api.clone()
     }

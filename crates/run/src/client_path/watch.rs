@@ -239,7 +239,9 @@ impl Watch {
                     None => continue,
                 },
             };
-            if let Some(text) = text.as_ref().filter(|_| text != previous) {
+            if text != previous
+                && let Some(text) = &text
+            {
                 let mut seen = self.seen.lock().unwrap();
                 match seen.identify(text, &self.keys) {
                     Content::Written(value) if seen.delivered != Some(value) => {

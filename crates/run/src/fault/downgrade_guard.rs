@@ -27,8 +27,12 @@ impl FaultContext {
     pub(super) fn installed(&self, node: &NodeId, edition: UpgradeSide) {
         let mut upgraded = self.upgraded.lock().unwrap();
         match edition {
-            UpgradeSide::From => drop(upgraded.remove(node)),
-            UpgradeSide::To => drop(upgraded.insert(node.clone())),
+            UpgradeSide::From => {
+                upgraded.remove(node);
+            }
+            UpgradeSide::To => {
+                upgraded.insert(node.clone());
+            }
         }
         if let Some(index) = self.view.index_of(node) {
             self.view.forget_lead(index);

@@ -144,7 +144,7 @@ fn with_label(expr: &str, label: &str) -> String {
     })
 }
 
-/// Those of a selector whose label is wanted, with commas between them.
+/// The matchers of a selector whose label is wanted, with commas between them.
 fn matchers(selector: &str, is_wanted: impl Fn(&str) -> bool) -> String {
     let inner = selector.split_once('{').map_or("", |(_, inner)| inner);
     let parts: Vec<_> = inner.split_inclusive(['"', '\'', '`']).collect();

@@ -32,7 +32,7 @@ pub(crate) struct AlertSources {
     pub later: Option<(Arc<ClusterView>, LaterTargets)>,
     /// Present for a deployment of the user.
     pub review: Option<Review>,
-    /// Those that the first scrapes have shown.
+    /// The failures that the first scrapes have shown.
     pub failures: Vec<FileFailure>,
     pub only_leader: bool,
 }

@@ -158,7 +158,8 @@ fn check_upgrade(
     source: AttachSource,
 ) -> Result<()> {
     let version = health["version"].as_str().unwrap_or_default();
-    let Some(now) = Product::from_health(health).map(Product::name).filter(|_| !version.is_empty()) else {
+    let product = if version.is_empty() { None } else { Product::from_health(health) };
+    let Some(now) = product.map(Product::name) else {
         bail!(
             "{id} does not report its product and version in sys/health, so an upgrade could neither be \
              checked nor known to be safe: use the address of a listener without `redact_version`"

@@ -73,8 +73,9 @@ impl Housekeeping {
         let digest = Digest::new(&files, &secrets, log_start, journal.clone()).map_err(failed)?;
         engine.view.begin_long_run();
         let shared = Arc::new(LongRun::default());
+        let rotate_at = rotate_at()?;
         let keeper = Keeper {
-            rotate_at: Some(rotate_at()?).filter(|_| !testbed.is_attached()),
+            rotate_at: if testbed.is_attached() { None } else { Some(rotate_at) },
             digest,
             tally: Tally::new(&request.scenario, length.0),
             shared: shared.clone(),

@@ -36,10 +36,11 @@ pub(super) fn check(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunErr
         let reason =
             "its nodes cannot reach the API that reviews tokens, which listens on this machine's loopback";
         Some(format!("`kubernetes.login` needs the backend `process`: {reason}"))
-    } else {
-        let mut requests =
-            scenario.requests().filter(|_| testbed.is_attached()).flat_map(|(_, first)| first.with_effects());
+    } else if testbed.is_attached() {
+        let mut requests = scenario.requests().flat_map(|(_, first)| first.with_effects());
         requests.find_map(|request| request_refusal(request, &names(scenario, testbed, None)))
+    } else {
+        None
     };
     refusal.map_or(Ok(()), |what| Err(RunError::Unsupported { backend, what }))
 }

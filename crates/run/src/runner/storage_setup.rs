@@ -39,7 +39,8 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: No
         }
     };
     let conflict = || scenario.storage_conflicts().first().map(ToString::to_string);
-    match unsupported.filter(|_| !storage.is_raft()).or_else(conflict) {
+    let unsupported = if storage.is_raft() { None } else { unsupported };
+    match unsupported.or_else(conflict) {
         Some(what) => Err(RunError::Unsupported { backend, what }),
         None => Ok(()),
     }

@@ -107,8 +107,12 @@ impl Audit<'_> {
     }
 
     fn declared(&self, config: &NodeConfig) -> Vec<Declared> {
-        let stanzas = config.stanzas("audit").into_iter().filter(|_| !self.is_by_api);
-        stanzas
+        if self.is_by_api {
+            return Vec::new();
+        }
+        config
+            .stanzas("audit")
+            .into_iter()
             .filter_map(|stanza| {
                 Declared::new(&stanza.kind, |key| stanza.body.get("options")?.get(key)?.text())
             })

@@ -25,7 +25,7 @@ impl Stanza<'_> {
         self.body.get(key)?.text()
     }
 
-    /// That of a listener.
+    /// The address of a listener.
     pub fn address(&self) -> Option<Address> {
         address(&self.text("address").unwrap_or_else(|| "127.0.0.1:8200".to_owned()))
     }

@@ -64,8 +64,9 @@ pub(crate) fn check(
     {
         checker.error(&first.id, "a client needs a secret to deliver", "use a blueprint with a KV mount");
     }
-    for text in raw.load.value.iter().map(|load| &load.value.route).filter(|_| ids().next().is_some()) {
-        if matches!(Route::named(&text.value), Some(Route::Service(id)) if !is_known(&id)) {
+    let has_services = ids().next().is_some();
+    for text in raw.load.value.iter().map(|load| &load.value.route) {
+        if has_services && matches!(Route::named(&text.value), Some(Route::Service(id)) if !is_known(&id)) {
             checker.error(
                 text,
                 format!("unknown route `{}`", shorten(&text.value)),
@@ -89,10 +90,10 @@ pub(crate) fn check(
 pub(crate) fn differences(scenario: &Scenario) -> Vec<String> {
     let path = &scenario.deployment.client_path;
     // With the files of a server, the run itself lists what differs.
-    let of_balancers =
-        path.balancers.iter().filter(|_| scenario.deployment.config.is_none()).filter_map(|balancer| {
-            Some((&balancer.id, for_blueprint(&balancer.kind, &scenario.blueprint).ok()?.changes))
-        });
+    let balancers = if scenario.deployment.config.is_none() { &path.balancers[..] } else { &[] };
+    let of_balancers = balancers.iter().filter_map(|balancer| {
+        Some((&balancer.id, for_blueprint(&balancer.kind, &scenario.blueprint).ok()?.changes))
+    });
     // The run itself lists those of other clients.
     let of_clients = path.clients.iter().filter(|client| client.in_pod).filter_map(|client| {
         Some((&client.id, agent_config(client, &AgentAddresses::default()).ok()?.changes))
@@ -116,7 +117,8 @@ fn balancer(
     let id = checker.kebab_case(&raw.id, "id");
     let name = checker.one_of(&raw.program, "balancer", ["haproxy", "nginx"].map(|name| (name, name)))?;
     let kind = if name == "nginx" { nginx(checker, raw) } else { haproxy(checker, raw) }?;
-    let error = match kind.file().filter(|_| may_have_hosts) {
+    let file_for_host = if may_have_hosts { kind.file() } else { None };
+    let error = match file_for_host {
         Some((config, _)) if kind.is_nginx() => Directive::parse(&config.text).err(),
         Some((config, _)) => Sections::parse(&config.text).err(),
         None => for_blueprint(&kind, blueprint?).err(),

@@ -10,7 +10,10 @@ use vaultquake_model::{BalancerHandling, FaultKind, Scenario, Step, Target, Upgr
 
 /// Balancers never run on Kubernetes, where `drain` empties a host.
 pub(crate) fn drain_means_the_balancer(raw: &mut RawScenario) {
-    let steps = raw.timeline.iter_mut().filter(|_| !raw.balancers.is_empty()).flat_map(|it| &mut it.faults);
+    if raw.balancers.is_empty() {
+        return;
+    }
+    let steps = raw.timeline.iter_mut().flat_map(|it| &mut it.faults);
     for fault in steps.flat_map(|step| &mut step.value.faults).filter(|fault| fault.kind == FaultKind::Drain)
     {
         fault.kind = FaultKind::DrainBalancer;

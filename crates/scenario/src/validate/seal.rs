@@ -54,10 +54,12 @@ pub(crate) fn fits(checker: &mut ErrorCollector, kind: Option<SealKind>, file: &
     let Some(kind) = kind else { return };
     for raw in file.steps() {
         let raw = &raw.value;
-        for aim in raw.aims_at("kms").filter(|_| !kind.has_a_kms()) {
-            let message = format!("`kms` needs a KMS, which a {} seal does not use", kind.name());
-            let help = "let another server keep the key: add `seal: transit` next to `blueprint`";
-            checker.error(aim, message, help);
+        if !kind.has_a_kms() {
+            for aim in raw.aims_at("kms") {
+                let message = format!("`kms` needs a KMS, which a {} seal does not use", kind.name());
+                let help = "let another server keep the key: add `seal: transit` next to `blueprint`";
+                checker.error(aim, message, help);
+            }
         }
         if kind.opens_itself()
             && let Some(aim) = raw.aim(FaultKind::Rekey)
@@ -98,12 +100,15 @@ pub(crate) fn changes_fit(checker: &mut ErrorCollector, file: &RawScenario, scen
     let of_first_seal =
         [FaultKind::Seal, FaultKind::Rekey, FaultKind::Join, FaultKind::Lose, FaultKind::Corrupt];
     let of_first_cluster = [FaultKind::MigrateSeal, FaultKind::RevokeRoot];
-    let refused = of_first_seal
-        .into_iter()
-        .filter(|_| migrates)
-        .chain(of_first_cluster.into_iter().filter(|_| restores));
+    let mut refused = Vec::new();
+    if migrates {
+        refused.extend(of_first_seal);
+    }
+    if restores {
+        refused.extend(of_first_cluster);
+    }
     let beside = if restores { FaultKind::ForceRestore } else { FaultKind::MigrateSeal };
-    for (kind, aim) in refused.flat_map(|kind| aims(kind).map(move |aim| (kind, aim))) {
+    for (kind, aim) in refused.into_iter().flat_map(|kind| aims(kind).map(move |aim| (kind, aim))) {
         checker.error(aim, format!("`{kind}` does not work beside `{beside}`"), "use a scenario for each");
     }
     for text in &file.expect.value.named {

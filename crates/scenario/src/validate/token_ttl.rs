@@ -52,7 +52,9 @@ pub(crate) fn of_database_load(scenario: &mut Scenario) {
     let Some((max_ttl, load)) = max_ttl.zip(index) else { return };
     let lines = &mut scenario.deployment.load;
     match lines.iter_mut().find(|line| line.load == load) {
-        Some(line) => drop(line.token_ttl.get_or_insert(max_ttl)),
+        Some(line) => {
+            line.token_ttl.get_or_insert(max_ttl);
+        }
         None => lines.push(LoadOptions { load, token_ttl: Some(max_ttl), ..LoadOptions::default() }),
     }
     scenario.blueprint.approle.token_max_ttl = None;

@@ -53,8 +53,12 @@ pub(super) fn as_server(mut command: Command, config: &Path, log: &Path) -> io::
         .env("TZ", "UTC")
         .envs(NO_CALLS_OUT);
     match licence() {
-        Some(Licence::Text(text)) => drop(command.env(Licence::TEXT, text)),
-        Some(Licence::File(path)) => drop(command.env(Licence::FILE, path)),
+        Some(Licence::Text(text)) => {
+            command.env(Licence::TEXT, text);
+        }
+        Some(Licence::File(path)) => {
+            command.env(Licence::FILE, path);
+        }
         None => {}
     }
     Ok(command)

@@ -18,7 +18,7 @@ pub struct HostedNode {
     pub(super) supervised: Arc<Supervised>,
     /// What its next start uses.
     pub launch: Mutex<Launch>,
-    /// That of the old version and that of the new one, if they differ.
+    /// The launch of the old version and that of the new one, if they differ.
     pub by_version: OnceLock<[Launch; 2]>,
     /// Leads from the node's port on this machine to its listener.
     relay: Mutex<Option<Relay>>,

@@ -58,7 +58,9 @@ impl Ledger {
                 self.opened_at = Some(now);
                 self.closes_at = None;
             }
-            Order::Close => drop(self.closes_at.get_or_insert(now + CLOSES_AFTER)),
+            Order::Close => {
+                self.closes_at.get_or_insert(now + CLOSES_AFTER);
+            }
             Order::CloseForGood => {
                 (self.open_before, self.opened_at, self.is_closed_for_good) = (open_for, None, true)
             }

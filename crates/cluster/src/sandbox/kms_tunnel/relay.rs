@@ -153,7 +153,9 @@ impl Shared {
             match self.kms.send(operation, fields, None).await {
                 // The token may decrypt, and the key exists.
                 Err(failure) if failure.why.contains("invalid ciphertext") => {}
-                sent => drop(sent?),
+                sent => {
+                    sent?;
+                }
             }
             self.record(&format!("{}, as a check before the restore", operation.words()), KmsOutcome::Passed);
         }

@@ -55,24 +55,24 @@ impl VaultReleases {
 
     /// The address of a version's folder, with a slash at the end.
     fn folder(&self, version: &str) -> Result<Url, ReleaseError> {
-        let bad = |reason: &dyn std::fmt::Display| {
+        let bad_mirror = |reason: &dyn std::fmt::Display| {
             // The address may contain a password before the `@`.
             let value = self.address.rsplit('@').next().unwrap_or_default().to_owned();
             ReleaseError::Mirror { value, why: reason.to_string() }
         };
         let url = Url::parse(&format!("{}/{version}/", self.address.trim_end_matches('/')));
-        let url = url.map_err(|error| bad(&error))?;
+        let url = url.map_err(|error| bad_mirror(&error))?;
         if !matches!(url.scheme(), "http" | "https") {
-            return Err(bad(&"it begins neither with http:// nor with https://"));
+            return Err(bad_mirror(&"it begins neither with http:// nor with https://"));
         }
         if url.query().is_some() || url.fragment().is_some() {
-            return Err(bad(&"nothing can follow a `?` or a `#`"));
+            return Err(bad_mirror(&"nothing can follow a `?` or a `#`"));
         }
         Ok(url)
     }
 }
 
-/// Returns the program in a temporary file beside its place. It has been checked but not executed. The caller
+/// Returns the program in a temporary file in the folder of the slot. It has been checked but not executed. The caller
 /// holds the lock of the slot.
 pub(super) fn unpacked(
     slot: &Slot,
@@ -80,35 +80,35 @@ pub(super) fn unpacked(
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<Extracted, ServerError> {
-    let here = platform();
-    let build = build(&here).ok_or(ServerError::Platform { product: PRODUCT, platform: here })?;
+    let platform = platform();
+    let build = build_name(&platform).ok_or(ServerError::Platform { product: PRODUCT, platform })?;
     let releases = &options.releases;
     let folder = releases.folder(version)?;
-    let is_private = folder.scheme() == "https";
-    let roots = if is_private { public_roots()? } else { rustls::RootCertStore::empty() };
+    let is_encrypted = folder.scheme() == "https";
+    let roots = if is_encrypted { public_roots()? } else { rustls::RootCertStore::empty() };
     let fetcher = Fetcher::new(folder, roots, releases.silence_max)?;
 
     progress(&format!("looking for {PRODUCT} {version} at {}", fetcher.shown("")));
     let list_name = format!("vault_{version}_SHA256SUMS");
     let list = fetcher.small_file(&list_name)?;
-    let how = match &releases.key {
+    let signature_note = match &releases.key {
         Some(key) => {
             verify(&fetcher, &list_name, &list, key, &options.search_path)?;
             format!("which is signed by the key in {}", key.display())
         }
-        None if is_private => format!("whose signature was not checked: {KEY} names no public key"),
+        None if is_encrypted => format!("whose signature was not checked: {KEY} names no public key"),
         None => {
             format!("which came unencrypted and whose signature was not checked: {KEY} names no public key")
         }
     };
     let file = format!("vault_{version}_{build}.zip");
     let expected = sha256_in(&list, &file, &fetcher.shown(&list_name))?;
-    if is_here(slot, &expected, progress)? {
+    if is_downloaded(slot, &expected, progress)? {
         progress(&format!("using {}, downloaded earlier", slot.package().display()));
     } else {
         download(slot, version, &file, &expected, &fetcher, progress)?;
     }
-    progress(&format!("the SHA-256 of {file} is the one in HashiCorp's list, {how}"));
+    progress(&format!("the SHA-256 of {file} is the one in HashiCorp's list, {signature_note}"));
 
     match extract(&slot.package(), PRODUCT.binary(), &slot.folder()) {
         Ok(extracted) => Ok(extracted),
@@ -123,7 +123,7 @@ pub(super) fn unpacked(
 }
 
 /// HashiCorp's name for our platform.
-fn build(platform: &str) -> Option<&'static str> {
+fn build_name(platform: &str) -> Option<&'static str> {
     match platform {
         "linux-x86_64" => Some("linux_amd64"),
         "linux-aarch64" => Some("linux_arm64"),
@@ -153,7 +153,7 @@ fn verify(
 }
 
 /// Whether an earlier run downloaded the complete package. A damaged package is removed.
-fn is_here(slot: &Slot, expected: &str, progress: &mut dyn FnMut(&str)) -> Result<bool, ServerError> {
+fn is_downloaded(slot: &Slot, expected: &str, progress: &mut dyn FnMut(&str)) -> Result<bool, ServerError> {
     let package = slot.package();
     if !package.exists() {
         return Ok(false);

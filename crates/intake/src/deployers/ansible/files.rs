@@ -136,7 +136,8 @@ impl<'t> AnsibleFiles<'t> {
                     text => number(text),
                 };
                 // To Jinja, `"false"` is true.
-                match typed.filter(|_| !scalar.is_quoted) {
+                let typed = if scalar.is_quoted { None } else { typed };
+                match typed {
                     Some(octal)
                         if octal.is_integer() && scalar.text.starts_with('0') && scalar.text.len() > 2 =>
                     {

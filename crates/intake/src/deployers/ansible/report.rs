@@ -247,7 +247,7 @@ fn environment(cluster: &Cluster, inventory: &Inventory, is_alone: bool) -> Opti
     };
     let parts = [
         folder.and_then(|folder| telling(&folder)),
-        telling(file).filter(|_| inventory.files.len() == 1),
+        if inventory.files.len() == 1 { telling(file) } else { None },
         group,
     ];
     Some(parts.into_iter().flatten().collect::<Vec<_>>().join("-")).filter(|name| !name.is_empty())

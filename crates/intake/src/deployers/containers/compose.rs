@@ -183,9 +183,9 @@ fn mounts(service: &Node, project: &Project, tree: &Tree, container: &mut Contai
             .volumes
             .extend(source.filter(|name| !has_gap(name)).map(|name| (name.into(), target(item).into())));
         let declared = source.and_then(|name| project.document.get("volumes")?.get(name));
-        match source
-            .filter(|_| declared.is_none_or(|volume| volume.text("driver_opts.type") != Some("tmpfs")))
-        {
+        let is_tmpfs = declared.is_some_and(|volume| volume.text("driver_opts.type") == Some("tmpfs"));
+        let lasting_source = if is_tmpfs { None } else { source };
+        match lasting_source {
             None => container.mounts.push(in_memory(target(item))),
             // The user's files are not where an absolute path of the host says.
             Some(path) if path.starts_with(['/', '~']) => {
@@ -225,8 +225,8 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
     if service.text("deploy.mode") == Some("global") {
         container.replicas = Fact::Unknown;
     }
-    let written =
-        service.at("deploy.restart_policy.condition").or(service.get("restart").filter(|_| !is_swarm));
+    let restart = if is_swarm { None } else { service.get("restart") };
+    let written = service.at("deploy.restart_policy.condition").or(restart);
     let policy = written.and_then(Node::as_text).unwrap_or(if is_swarm { "any" } else { "no" });
     let restarts =
         Fact::Read(!matches!(policy, "no" | "none" | "false"), written.unwrap_or(service).location.clone());

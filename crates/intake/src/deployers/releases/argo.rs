@@ -18,7 +18,8 @@ pub fn application(application: &Object, files: &ReleaseFiles) -> Option<Bundle>
     let spec = application.node.get("spec")?;
     let sources = spec.list("sources");
     let mut bundle = Bundle::default();
-    for source in sources.iter().chain(spec.get("source").filter(|_| sources.is_empty())) {
+    let single_source = if sources.is_empty() { spec.get("source") } else { None };
+    for source in sources.iter().chain(single_source) {
         bundle.add(of_source(source, application, files).unwrap_or_default());
     }
     bundle.default_namespace(spec.text("destination.namespace").filter(|name| !name.contains(ELLIPSIS)));
@@ -117,7 +118,8 @@ fn install(chart: Chart, source: &Node, application: &Object, files: &ReleaseFil
         let text = item.as_text().unwrap_or_default();
         let in_repository = |path| files.in_repository(&application.node.location, path);
         let reference = text.strip_prefix('$').and_then(|rest| rest.split_once('/'));
-        let path = match (reference.filter(|_| !text.starts_with(ELLIPSIS)), &chart) {
+        let reference = if text.starts_with(ELLIPSIS) { None } else { reference };
+        let path = match (reference, &chart) {
             (Some((name, path)), _) => {
                 let sources = application.node.list("spec.sources").iter();
                 let found = in_repository(path);

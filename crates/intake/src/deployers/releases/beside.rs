@@ -75,7 +75,9 @@ pub fn neighbours<'f>(
                         Some(format!("{} has another object of that name", object.node.location));
                 }
                 Some((tie, _)) if *tie >= link => {}
-                _ => drop(nearest.insert(key, (link, Neighbour { object, uncertainty }))),
+                _ => {
+                    nearest.insert(key, (link, Neighbour { object, uncertainty }));
+                }
             }
         }
     }

@@ -166,7 +166,8 @@ fn chart(entry: &Node, spec: &Node, folder: &Path) -> Option<Install> {
     let named = entry.get("valuesFile").and_then(file);
     let inline = entry.get("valuesInline").cloned();
     let mut origin = Origin::at(&entry.location);
-    let layers = match entry.text("valuesMerge").filter(|_| inline.is_some()) {
+    let merge = if inline.is_some() { entry.text("valuesMerge") } else { None };
+    let layers = match merge {
         Some("replace") => [inline.map(Layer::Inline), None],
         Some("merge") => {
             origin.gap(&entry.location, "lets other values override its own");

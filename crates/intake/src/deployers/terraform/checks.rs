@@ -237,7 +237,10 @@ impl Reader {
         let reference = outer.get(name)?;
         let is_managed =
             stack.named_by(&reference, kind).iter().any(|check| !check.kind.starts_with("data."));
-        let found = stack.follow(&reference, kind).filter(|_| is_managed).unwrap_or_default();
+        let found = match stack.follow(&reference, kind) {
+            Some(found) if is_managed => found,
+            _ => Default::default(),
+        };
         self.move_to(&found);
         Some(found)
     }
@@ -273,7 +276,9 @@ impl Reader {
         };
         let written = values.iter().map(Value::written).collect::<Vec<_>>().join(",");
         let ranges: Option<Vec<_>> = written.split(',').map(range).collect();
-        self.note(undecided(name).filter(|_| ranges.is_none() && !values.is_empty()));
+        if ranges.is_none() && !values.is_empty() {
+            self.note(undecided(name));
+        }
         self.note(values.iter().find_map(Value::any_uncertainty));
         ranges.unwrap_or_else(|| vec![default])
     }

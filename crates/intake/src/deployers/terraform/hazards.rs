@@ -65,8 +65,10 @@ fn spot_majority(group: &Value, nodes: u32) -> Option<Observation> {
     let base = shares.get("on_demand_base_capacity").map_or(Some(0), |base| number(&base, ""))?.min(nodes);
     let regular =
         base + ((nodes - base) * number(&shares, "on_demand_percentage_above_base_capacity")?).div_ceil(100);
+    if 2 * regular > nodes {
+        return None;
+    }
     platform::observation_of(&MACHINES, "type", "spot", shares.location.as_deref()?)
-        .filter(|_| 2 * regular <= nodes)
 }
 
 fn unpinned(script: &Value, location: &SourceLocation) -> Option<Observation> {
@@ -116,10 +118,13 @@ fn at_once(cluster: &[&Machines], nodes: u32, stack: &Stack) -> Option<(u32, &'s
         taken("instance_refresh.preferences.min_healthy_percentage", &|kept| {
             nodes.saturating_sub((nodes * kept).div_ceil(100))
         }),
-        taken("min_size", &|kept| nodes.saturating_sub(kept)).filter(|_| is_scaled),
-        taken("update_policy.max_unavailable_fixed", &|count| count).filter(|_| is_rolling),
-        taken("rolling_upgrade_policy.max_batch_instance_percent", &|share| nodes * share / 100)
-            .filter(|_| is_rolling),
+        if is_scaled { taken("min_size", &|kept| nodes.saturating_sub(kept)) } else { None },
+        if is_rolling { taken("update_policy.max_unavailable_fixed", &|count| count) } else { None },
+        if is_rolling {
+            taken("rolling_upgrade_policy.max_batch_instance_percent", &|share| nodes * share / 100)
+        } else {
+            None
+        },
         is(values, "upgrade_mode", "Automatic").then_some((nodes, "upgrade_mode")),
     ];
     if cluster.len() == 1 { ways.into_iter().flatten().max() } else { None }

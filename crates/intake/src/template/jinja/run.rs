@@ -150,7 +150,8 @@ impl<E: Fn(&str, &State) -> Value> Run<E> {
         // Ansible reads a text that looks like a list as one.
         let list = from_yaml(guessed.unwrap_or(list)).unwrap_or_default();
         let is_collection = matches!(list.kind(), ValueKind::Seq | ValueKind::Map);
-        let Some(items) = list.try_iter().ok().filter(|_| is_collection) else {
+        let items = if is_collection { list.try_iter().ok() } else { None };
+        let Some(items) = items else {
             self.notes()
                 .undecided
                 .push((block, "no file has this list, so the body of its loop is read once"));

@@ -101,7 +101,7 @@ impl<'f> Credential<'f> {
 }
 
 impl<'f> Life<'f> {
-    /// Those that were started.
+    /// The applications that were started.
     pub fn all(facts: &'f Facts<'f>) -> impl Iterator<Item = Self> {
         facts
             .run

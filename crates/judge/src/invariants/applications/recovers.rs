@@ -88,8 +88,9 @@ fn judge_regular_requests(life: &Life, ms: &Range<f64>, found: &mut Findings) {
             let pause = last.sent_ms..served.get(index + 1).map_or(ms.end, |next| next.sent_ms);
             let is_regular = index + 1 >= REGULAR.0 && last.sent_ms - served[0].sent_ms >= REGULAR.1;
             let due_ms = pause.start + 2.0 * usual_ms;
-            let outage = life.outages_in(pause.start..due_ms.min(pause.end)).next();
-            let Some(outage) = outage.filter(|_| is_regular) else {
+            let outage =
+                if is_regular { life.outages_in(pause.start..due_ms.min(pause.end)).next() } else { None };
+            let Some(outage) = outage else {
                 usual_ms = usual_ms.max(life.chance_ms(pause));
                 continue;
             };

@@ -30,9 +30,11 @@ pub fn check(facts: &Facts) -> Checked {
                 let may_be_slow = symptoms
                     .iter()
                     .all(|it| matches!(it, Symptom::HealthCheckFailed(_) | Symptom::UnhealthyInAutopilot));
-                match facts.host_overload().filter(|_| may_be_slow) {
-                    Some(why) => DamageOutcome::Undecided(format!("{text}, but {why}")),
-                    None => DamageOutcome::Held(text),
+                match facts.host_overload() {
+                    Some(overload) if may_be_slow => {
+                        DamageOutcome::Undecided(format!("{text}, but {overload}"))
+                    }
+                    _ => DamageOutcome::Held(text),
                 }
             }
         }]

@@ -69,7 +69,7 @@ struct LeaseTally {
     late_after_disruption_ms: f64,
     /// Late, but perhaps only because the machine was busy or the database slow.
     undecided: usize,
-    /// Those of them that were seen to go soon.
+    /// The late leases that were seen to go soon.
     stragglers: usize,
     /// Their revocation conflicted, and the run ended before the server had to repeat it.
     awaiting_retry: usize,

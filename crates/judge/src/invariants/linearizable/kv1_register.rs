@@ -94,7 +94,9 @@ fn spans(accesses: &[Access]) -> Result<Vec<(Option<u64>, Span)>, Clash> {
                 span.add(index, access);
                 spans.insert(value, span);
             }
-            AccessKind::Refused(value) => drop(refused.insert(value, index)),
+            AccessKind::Refused(value) => {
+                refused.insert(value, index);
+            }
             AccessKind::Read(_) | AccessKind::ReadNone => {}
         }
     }

@@ -116,7 +116,7 @@ struct WriteTally {
     unread: u64,
     disputed: u64,
     replaced: u64,
-    /// Those with a version, or of KV version 1.
+    /// The writes with a version, or of KV version 1.
     clear: u64,
     /// Keys with a value that no recorded request wrote, in an incomplete history.
     unexplained: u64,

@@ -46,7 +46,7 @@ pub struct Process<'r> {
 }
 
 impl<'r> Process<'r> {
-    /// That of the pod with this index.
+    /// The process of the pod with this index.
     pub fn new(installation: &Installation<'r>, index: usize) -> Self {
         let container = installation.container;
         let environment = Environment::new(installation, container, index);
@@ -215,7 +215,9 @@ impl<'r> Process<'r> {
             let key = file_name(&path).to_owned();
             Content::File(File { kind: "StatefulSet", object, key, text })
         };
-        let added = match words.split_first().filter(|_| is_certain && command.joined_by != Some("|")) {
+        let is_followed = is_certain && command.joined_by != Some("|");
+        let call = if is_followed { words.split_first() } else { None };
+        let added = match call {
             Some((program, paths)) if program == "cat" => {
                 paths.iter().map(|path| self.content(path)).collect()
             }

@@ -43,7 +43,9 @@ pub fn absolute(installation: &Installation, path: &str) -> PathBuf {
         Path::new(installation.container.working_dir.as_deref().unwrap_or("/")).join(path).components()
     {
         match part {
-            Component::ParentDir => drop(clean.pop()),
+            Component::ParentDir => {
+                clean.pop();
+            }
             Component::Normal(name) => clean.push(name),
             _ => {}
         }

@@ -22,7 +22,9 @@ pub fn commands(script: &str) -> Option<Vec<Command>> {
         match token {
             Token::Word(word) => command.words.push(word),
             Token::Heredoc { .. } | Token::Operator("<<" | "<<-" | "<<<") => return None,
-            Token::OtherStream | Token::Operator(">&" | "<&") => drop(tokens.next()),
+            Token::OtherStream | Token::Operator(">&" | "<&") => {
+                tokens.next();
+            }
             Token::Operator(operator @ (">" | ">>" | "&>" | "&>>")) => {
                 let Token::Word(file) = tokens.next()? else { return None };
                 command.output = Some(file);
@@ -45,5 +47,5 @@ pub fn script_of(command: &[String]) -> Option<&str> {
     let (shell, arguments) = command.split_first()?;
     let flag =
         arguments.iter().position(|it| it.starts_with('-') && !it.starts_with("--") && it.contains('c'));
-    arguments.get(flag.filter(|_| is_shell(shell))? + 1).map(String::as_str)
+    if is_shell(shell) { arguments.get(flag? + 1).map(String::as_str) } else { None }
 }

@@ -116,7 +116,7 @@ impl<'e> Engine<'e> {
             .find(|it| is_default && it.is_default || it.id == reference || it.name == reference)
     }
 
-    /// Those of the log, and one for each role that it does not have.
+    /// The uses of the log, and one for each role that it does not have.
     fn uses(&self) -> Vec<Use<'_>> {
         let logged = self.search.logged_below(&self.mount.path).into_iter();
         let mut uses: Vec<_> =

@@ -152,7 +152,9 @@ impl<'s> Search<'s> {
             found.subject = None;
         }
         match self.found.borrow_mut().entry(Likeness::new(ending)) {
-            Entry::Vacant(slot) => drop(slot.insert(found)),
+            Entry::Vacant(slot) => {
+                slot.insert(found);
+            }
             Entry::Occupied(slot) => {
                 let first = slot.into_mut();
                 let mut clients = std::mem::take(&mut first.ending.clients);

@@ -18,9 +18,9 @@ pub async fn find(search: &Search<'_>) {
         let logged = search.logged_below(&format!("{}data/", mount.path));
         let names: Vec<_> =
             logged.iter().filter(|(.., used)| used.succeeded.count > 0).map(|(name, ..)| *name).collect();
-        let all =
+        let metadata_of_each =
             for_each(&names, async |name| search.read(&format!("{}metadata/{name}", mount.path)).await).await;
-        for (name, metadata) in names.iter().zip(all) {
+        for (name, metadata) in names.iter().zip(metadata_of_each) {
             search.count(EndingKind::Secret);
             if let Some((at, usage)) = deletion(&metadata).filter(|(at, _)| *at > search.snapshot) {
                 let path = format!("{}data/{name}", mount.path);
@@ -31,8 +31,8 @@ pub async fn find(search: &Search<'_>) {
     }
 }
 
-/// That of the current version. It is routine if the last two were replaced in time, and not within a day as
-/// by one person.
+/// When the current version is deleted. The deletion is routine if each of the two versions before it was
+/// replaced before its own deletion, and not within a day, as a person's correction would be.
 fn deletion(metadata: &Value) -> Option<(Timestamp, EndingUsage)> {
     let current = metadata["current_version"].as_i64()?;
     let time = |back: i64, key: &str| timestamp(&metadata["versions"][(current - back).to_string()][key]);
@@ -42,10 +42,9 @@ fn deletion(metadata: &Value) -> Option<(Timestamp, EndingUsage)> {
         let end = time(back, "deletion_time")?;
         Some(next < end && next.duration_since(created) >= (end.duration_since(created) / 4).min(HOUR * 20))
     };
-    Some((
-        time(0, "deletion_time")?,
-        if [1, 2].map(was_replaced) == [Some(true); 2] { Reissued } else { InUse },
-    ))
+    let is_routine = was_replaced(1) == Some(true) && was_replaced(2) == Some(true);
+    let usage = if is_routine { Reissued } else { InUse };
+    Some((time(0, "deletion_time")?, usage))
 }
 
 #[cfg(test)]

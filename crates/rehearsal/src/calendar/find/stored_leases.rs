@@ -20,8 +20,8 @@ use vaultquake_auditlog::{Fingerprint, Identity};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::{EndingKind, TtlLimit};
 
-/// Those that were valid when the snapshot was taken, and that expire. Also gives the search the names of the
-/// clients.
+/// The leases that were valid when the snapshot was taken, and that expire. Also gives the search the names
+/// of the clients.
 pub async fn read(search: &mut Search<'_>, progress: &dyn Progress) -> Vec<Lease> {
     let tokens =
         read_entries(search, "sys/token/id/", "tokens", progress, |_, _, entry| token(search, entry)).await;

@@ -106,7 +106,9 @@ async fn prepare_all(
             _ => Err(format!("at most {TRIALS_MAX} dates are proven").into()),
         };
         match prepared {
-            Ok(trial) => drop(trials.insert(index, trial)),
+            Ok(trial) => {
+                trials.insert(index, trial);
+            }
             Err(error) => found.conclude(computed(error)),
         }
         counter.add(1);

@@ -101,7 +101,8 @@ impl<'p> Preparer<'p> {
         let is_renewed =
             !lease.is_periodic && self.server.as_root(&renewal).await.is_some_and(|it| it.succeeded());
         if !is_renewed {
-            extend_lease(self.server, &lease.store_key, own_end.filter(|_| !lease.is_periodic)).await?;
+            let end = if lease.is_periodic { None } else { *own_end };
+            extend_lease(self.server, &lease.store_key, end).await?;
         }
         self.extended.insert(lease.store_key.clone(), is_renewed);
         Some(())

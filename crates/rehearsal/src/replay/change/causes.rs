@@ -186,7 +186,7 @@ impl<'c> Causes<'c> {
             old != new && (gives(0) || gives(1))
         });
         let entity = self.find(|object| self.is_entity_of(object, client));
-        role.filter(|_| of_token[0] != of_token[1]).or(group).or(entity).or(role)
+        if of_token[0] != of_token[1] { role.or(group).or(entity) } else { group.or(entity).or(role) }
     }
 
     fn is_entity_of(&self, object: &Object, client: &Client) -> bool {

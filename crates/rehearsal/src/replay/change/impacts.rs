@@ -181,7 +181,8 @@ impl Evidence<'_> {
                     let is_role = matches!(subject, Subject::Role | Subject::InEngine(..))
                         && object.is_managed_at(&object.path);
                     edit.impacts.extend(setting.impacts(is_of_auth).into_iter().map(|impact| {
-                        match users().filter(|_| impact.kind == Lost) {
+                        let losers = if impact.kind == Lost { users() } else { None };
+                        match losers {
                             Some(users) if is_role && users.is_empty() => {
                                 removal(Some(users)).for_setting(name)
                             }

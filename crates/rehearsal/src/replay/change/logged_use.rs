@@ -143,7 +143,7 @@ impl LoggedUse {
         Self { requests, observations, salts }
     }
 
-    /// Those whose successful requests fit, the busiest first.
+    /// The clients whose successful requests fit, the busiest first.
     pub fn users(&self, fits: impl Fn(&Use) -> bool) -> Users {
         sum(self.successes().filter(|used| fits(used)).map(|used| (used, used.succeeded)))
     }

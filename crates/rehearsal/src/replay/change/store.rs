@@ -230,7 +230,9 @@ impl<'r> Reader<'r> {
     fn insert(&mut self, id: String, object: Object) {
         match self.objects.get_mut(&id) {
             Some(known) => known.entries.extend(object.entries),
-            None => drop(self.objects.insert(id, object)),
+            None => {
+                self.objects.insert(id, object);
+            }
         }
     }
 

@@ -26,7 +26,7 @@ pub struct Entrance {
     pub endpoint: Endpoint,
     pub relay: Relay,
     pub assumptions: Vec<FileDifference>,
-    /// That of the access rule from which its clients come.
+    /// The network of the access rule from which its clients come.
     pub network: Option<Ipv4Net>,
     from: Arc<Host>,
     to: SocketAddr,
@@ -60,7 +60,8 @@ pub fn ingresses(
     let nodes_have_tls = setting.nodes[0].endpoint.tls.is_some();
     let mut addresses = stated_addresses(id, nodes, setting.scenario);
     let is_stated = !addresses.is_empty();
-    for bind in binds.iter().take(TRIED_MAX).filter(|_| !is_stated) {
+    let guesses = if is_stated { 0 } else { TRIED_MAX };
+    for bind in binds.iter().take(guesses) {
         let schemes: &[&str] = match bind.port {
             port if port == 443 || bind.ends_tls => &["https"],
             _ if nodes_have_tls => &["https", "http"],

@@ -21,7 +21,7 @@ pub struct Needs {
     /// By their paths.
     pub files: BTreeMap<String, String>,
     pub certificates: CertificatePaths,
-    /// Those that can be the cluster's.
+    /// The backends that can be the cluster's.
     pub backends: Vec<Backend>,
     /// Everything on which it listens.
     pub binds: Vec<Bind>,
@@ -43,7 +43,7 @@ pub struct Needs {
 pub struct Backend {
     pub name: String,
     pub servers: Vec<Server>,
-    /// Those that lead to it.
+    /// The binds that lead to it.
     pub binds: Vec<Bind>,
     /// The host name by which requests are sent to it.
     pub public_name: Option<String>,

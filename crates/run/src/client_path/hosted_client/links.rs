@@ -189,7 +189,7 @@ async fn join(
     tokio::io::copy_bidirectional(&mut client, &mut server).await.map(drop)
 }
 
-/// Those in the servers' files.
+/// The names in the servers' files.
 fn known_names(hosted: &HostedNodes) -> Vec<String> {
     let advertised =
         hosted.nodes.iter().filter_map(|node| Some(Address::parse(&node.config.api_addr()?)?.host));

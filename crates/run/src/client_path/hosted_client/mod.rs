@@ -139,8 +139,10 @@ impl Start<'_> {
             host.files.write(TOKEN, token)?;
         }
         let login = Login { operator, host, name: self.name(), role, token, ca };
-        let differences = file.differences.drain(..).filter(|_| client.config.is_some());
-        setting.account.note(differences.map(|difference| difference.in_file(&config.path)));
+        let differences = std::mem::take(&mut file.differences);
+        if client.config.is_some() {
+            setting.account.note(differences.into_iter().map(|difference| difference.in_file(&config.path)));
+        }
 
         let first = json!({ "data": { "api_key": client.id } });
         operator.post(&self.secret_path(), first).await?;
@@ -277,7 +279,9 @@ impl Start<'_> {
                         &errors,
                     ));
                 }
-                written => drop(written?),
+                written => {
+                    written?;
+                }
             }
             names.push(name.into());
         }

@@ -110,7 +110,9 @@ impl Upstream {
     async fn until_refused(&self) {
         loop {
             match self.connect().await {
-                Ok(mut idle) => drop(idle.read_u8().await),
+                Ok(mut idle) => {
+                    let _ = idle.read_u8().await;
+                }
                 Err(error) if error.kind() == ErrorKind::ConnectionRefused => return,
                 Err(_) => {}
             }
@@ -195,7 +197,9 @@ impl Upstream {
             format!("{relay}/{path}").parse().ok()
         });
         match rewritten {
-            Some(location) => drop(headers.insert(LOCATION, location)),
+            Some(location) => {
+                headers.insert(LOCATION, location);
+            }
             None => self.ledger.record(ApplicationEvent::Bypassed),
         }
     }

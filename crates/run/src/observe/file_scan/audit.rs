@@ -186,7 +186,9 @@ impl Join {
             let has_answer = false;
             let known = ByRequest { operation: id, done_us, is_login, is_of_tenant, has_request, has_answer };
             match self.by_request.entry(request.clone()) {
-                Entry::Vacant(free) => drop(free.insert(known)),
+                Entry::Vacant(free) => {
+                    free.insert(known);
+                }
                 // One pair of entries proves only one request. The judging half reports that two requests had
                 // the same id.
                 Entry::Occupied(_) => self.read.unjoinable += 1,

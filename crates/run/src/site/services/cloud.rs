@@ -9,7 +9,7 @@ use vaultquake_input::Hcl;
 use vaultquake_model::FileDifference;
 use vaultquake_model::error::Result;
 
-/// Those of go-discover.
+/// The providers of go-discover.
 const PROVIDERS: &str = "aliyun aws azure digitalocean gce hcp k8s linode mdns os packet scaleway \
                          softlayer srv tencentcloud triton vsphere";
 

@@ -33,7 +33,7 @@ pub struct Consumer<'c> {
     pub front: &'c Host,
     pub shared: &'c Arc<Shared>,
     pub assumptions: Assumptions,
-    /// Those on which the server itself listens.
+    /// The ports on which the server itself listens.
     ports: Vec<u16>,
 }
 
@@ -127,7 +127,9 @@ impl<'c> Consumer<'c> {
     /// Puts a secret where a value such as `env://NAME` or `file://PATH` looks for it.
     pub fn provide_secret(&self, config: &mut NodeConfig, reference: &str, secret: &str) -> Result<()> {
         match reference.split_once("://") {
-            Some(("env", name)) => drop(config.environment.insert(name.into(), secret.into())),
+            Some(("env", name)) => {
+                config.environment.insert(name.into(), secret.into());
+            }
             Some(("file", path)) => self.host.files.write(path, secret)?,
             _ => {}
         }

@@ -59,7 +59,8 @@ fn provide_consul(
 ) -> Result<()> {
     let variable = |name: &str| config.environment.get(name).cloned();
     let url = stanza.text("address").or(variable("CONSUL_HTTP_ADDR")).unwrap_or("127.0.0.1:8500".into());
-    let Some(mut at) = address(&url).filter(|_| !url.starts_with("unix:")) else {
+    let tcp_address = if url.starts_with("unix:") { None } else { address(&url) };
+    let Some(mut at) = tcp_address else {
         return access.map_or(Ok(()), |_| Err("the sandbox has no Consul on a Unix socket".into()));
     };
     let has_tls = matches!(variable("CONSUL_HTTP_SSL").as_deref(), Some("true" | "1"));

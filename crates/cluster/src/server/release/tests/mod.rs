@@ -3,7 +3,7 @@
 mod host;
 
 use super::fetch::Fetcher;
-use super::{ReleaseError, build};
+use super::{ReleaseError, build_name};
 use crate::server::options::VaultReleases;
 use crate::server::{Origin, Product, ProvisionOptions, ServerBinary, ServerError, platform, provision};
 use host::{Host, Reply};
@@ -21,7 +21,7 @@ use zip::write::SimpleFileOptions;
 const LIST: &str = "1.21.1/vault_1.21.1_SHA256SUMS";
 
 fn file(version: &str) -> String {
-    format!("vault_{version}_{}.zip", build(&platform()).unwrap())
+    format!("vault_{version}_{}.zip", build_name(&platform()).unwrap())
 }
 
 fn zip(name: &str, says: &str) -> Vec<u8> {
