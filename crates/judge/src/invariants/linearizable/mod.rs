@@ -85,8 +85,10 @@ impl KeyFindings {
                 accesses.extend(chunk.foreign_writes().filter_map(|write| History::default().access(write)));
             }
             for op in chunk.ops.iter().filter(|op| op.op.kv_version() == Some(1)) {
+                // This counts the request, so it happens after a clash too.
+                let access = self.history.access(op);
                 if clashed.is_none() {
-                    accesses.extend(self.history.access(op));
+                    accesses.extend(access);
                 }
             }
             if chunk.is_last {
