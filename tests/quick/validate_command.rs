@@ -176,3 +176,12 @@ fn a_latency_during_an_action_is_accepted_and_one_before_it_is_a_warning() {
     let during = expecting("login.fault.p90");
     assert!(during.status.success() && during.stderr.is_empty(), "{during:?}");
 }
+
+#[test]
+fn an_accept_file_names_only_cases_and_laws_that_exist() {
+    let folder = tempfile::tempdir().unwrap();
+    for (entry, error) in [("case: 'kv2/*'", "no such case"), ("finding: 'gravity: sys/a'", "no such law")] {
+        let text = format!("accept:\n  - {{ {entry}, server: vault@2.0.1, reason: a }}\n");
+        assert_exit(&validate(folder.path(), "a.yaml", &text), 64, &["a.yaml:2", error]);
+    }
+}

@@ -432,7 +432,6 @@ mod tests {
             ("violation: stale-read, reason: a", "name one release"),
             ("violation: stale-read, server: vault@2.0, reason: a", "name one release"),
             ("violation: expectation-not-met, server: vault@2.0.1, reason: a", "`expectation`"),
-            ("case: 'kv2/*', server: vault@2.0.1, reason: a", "no such case"),
             ("check: outage, until: next week, reason: a", "`until` is no date"),
             ("check: outages, until: 2001-01-01, reason: a", "did you mean `outage`?"),
             ("violation: stale-read, server: openbao@2.7.2, at_most: 9s, reason: a", "`at_most` is no count"),

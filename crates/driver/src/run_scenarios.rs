@@ -11,7 +11,9 @@ use crate::load_scenarios::{LoadedScenario, load_scenarios, load_scenarios_with,
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::{Round, jobs, rounds};
 use crate::progress_output::Console;
-use crate::server_under_test::{ServerUnderTest, resolve_server};
+use crate::resolve_server::resolve_server;
+use crate::resolve_twin::resolve_twin;
+use crate::server_under_test::ServerUnderTest;
 use crate::snapshot_sandbox::SnapshotSandbox;
 use crate::twin_of_run::{TwinOfRun, show_plan};
 use crate::upgrade_versions::resolve_versions;
@@ -56,7 +58,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     check_options(options, &planned)?;
     let terminal = Console::new();
     let interrupts = Interrupts::listen()?;
-    let TwinOfRun { ref options, twin, snapshot } = TwinOfRun::read(options, &terminal, &interrupts)?;
+    let TwinOfRun { ref options, twin, snapshot } = resolve_twin(options, &terminal, &interrupts)?;
     let flag_or = |short_form| if twin.is_whole() { "--like" } else { short_form };
     keep_fitting(&mut planned, flag_or("--config"), |planned| planned.use_twin(twin.clone()))?;
     if let Some(file) = &options.accept {

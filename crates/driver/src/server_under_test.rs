@@ -1,19 +1,14 @@
 //! What a command tests: a server on this machine, or an existing cluster.
 
-use crate::attach::from_environment;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::options::{Backend, RunOptions, ServerChoice};
-use crate::tools;
+use crate::options::ServerChoice;
 use crate::writable_folders::add_cache_hint;
 use std::path::PathBuf;
-use vaultquake_cluster::backend::attach::{connection_remarks, nodes_of, services_of};
-use vaultquake_cluster::machine::own_program;
 use vaultquake_cluster::server::{ProvisionOptions, ServerBinary, ServerSpec, provision};
 use vaultquake_cluster::services::{self, Installation, PostgresError};
-use vaultquake_model::{AttachFile, Server};
+use vaultquake_model::Server;
 use vaultquake_run::runner::BackendChoice;
-use vaultquake_scenario::load_attach_file;
 
 #[derive(Clone)]
 pub struct ServerUnderTest {
@@ -41,63 +36,6 @@ pub fn server_binary(
     let server = provision(&spec, &options, progress)?;
     progress(&format!("{} {} from {}", server.product, server.version, server.path.display()));
     Ok(server)
-}
-
-pub fn resolve_server(
-    args: &RunOptions,
-    progress: &mut dyn FnMut(&str),
-) -> Result<ServerUnderTest, CommandError> {
-    match (args.backend, &args.cluster) {
-        (Backend::Kubernetes, _) => Err(usage("--backend kubernetes works only with `run`")),
-        (Backend::Process | Backend::Docker, _) if args.kube.is_named() => {
-            Err(usage("--context needs --backend kubernetes"))
-        }
-        _ if !args.kube.is_named() && (args.kube.features.chaos_mesh || args.kube.features.runners() > 1) => {
-            Err(usage("--chaos-mesh and --runners need --backend kubernetes"))
-        }
-        (Backend::Process | Backend::Docker, Some(_)) => Err(usage("--cluster needs --backend attach")),
-        (Backend::Process, None) => as_process(&args.server, progress),
-        (Backend::Docker, None) => in_containers(&args.server, progress),
-        (Backend::Attach, path) => {
-            let file = match path {
-                Some(path) => load_attach_file(path).map_err(usage)?,
-                None => from_environment(progress)?,
-            };
-            let file = AttachFile { from_flags: args.kube.is_named(), ..file };
-            let exe = own_program().map_err(|error| {
-                CommandError::setup(format!("cannot find this program for the watchdog: {error}"))
-            })?;
-            let spec: ServerSpec =
-                args.server.server.parse().map_err(|error| usage(format!("--server: {error}")))?;
-            let product = match spec {
-                ServerSpec::OnPath { product }
-                | ServerSpec::Version { product, .. }
-                | ServerSpec::Binary { product, .. } => product.to_string(),
-                ServerSpec::Image { .. } => {
-                    return Err(usage("--server: an image does not work with --backend attach"));
-                }
-            };
-            let server = Server { product, version: "unknown".to_owned() };
-            let shared = if file.runners.is_empty() {
-                None
-            } else {
-                let runners = file.runners.len() + 1;
-                Some(format!(
-                    "{runners} runners share the reads; only those of the first are checked for consistency"
-                ))
-            };
-            // The run reports addresses and files that cannot be used.
-            let reached = [nodes_of(&file), services_of(&file)].into_iter().flatten().flatten();
-            let remarks = connection_remarks(&reached.collect::<Vec<_>>());
-            // Without a file, the variables were named already.
-            if path.is_some() {
-                remarks.iter().for_each(|remark| progress(remark));
-            }
-            let backend = BackendChoice::Attach { file: Box::new(file), exe, upgrade_to: None };
-            let overrides = shared.into_iter().chain(remarks).chain(args.kube.remarks.clone()).collect();
-            Ok(ServerUnderTest::new(backend, server, overrides, None))
-        }
-    }
 }
 
 impl ServerUnderTest {
@@ -143,14 +81,6 @@ pub fn as_process(
     let about = Server { product: server.product.to_string(), version: server.version };
     let backend = BackendChoice::Process { binary: server.path.clone(), upgrade_to: None };
     Ok(ServerUnderTest::new(backend, about, overrides, Some(server.path)))
-}
-
-pub(crate) fn in_containers(
-    choice: &ServerChoice,
-    progress: &mut dyn FnMut(&str),
-) -> Result<ServerUnderTest, CommandError> {
-    let tools = tools::installed().ok_or_else(|| tools::not_in_the_core("Docker"))?;
-    tools.server_in_containers(choice, progress)
 }
 
 /// Reports must say that the binary is not the official build.

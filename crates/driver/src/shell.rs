@@ -8,7 +8,9 @@ pub use vaultquake_model::shell_quote;
 pub fn verbosity_flag() -> Option<&'static str> {
     if tracing::enabled!(Level::DEBUG) {
         Some("-vv")
+    } else if tracing::enabled!(Level::INFO) {
+        Some("-v")
     } else {
-        if tracing::enabled!(Level::INFO) { Some("-v") } else { None }
+        None
     }
 }

@@ -1,16 +1,13 @@
 //! The twin that the options of `run` describe, for scenarios and for suites.
 
-use crate::cluster_description::{self, ClusterDescription};
+use crate::cluster_description::ClusterDescription;
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
 use crate::frontend::{outln, print_json, wants_colour};
-use crate::interrupts::Interrupts;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions};
-use crate::progress_output::Console;
 use crate::shell::shell_quote;
 use crate::snapshot_sandbox::SnapshotSandbox;
-use crate::tools;
 use serde_json::json;
 use std::sync::Arc;
 use vaultquake_report as report;
@@ -21,24 +18,6 @@ pub struct TwinOfRun {
     pub twin: Arc<dyn ClusterDescription>,
     /// `None` also for a plan, which opens nothing.
     pub snapshot: Option<Box<dyn SnapshotSandbox>>,
-}
-
-impl TwinOfRun {
-    pub(crate) fn read(
-        options: &RunOptions,
-        terminal: &Arc<Console>,
-        interrupts: &Arc<Interrupts>,
-    ) -> Result<Self, CommandError> {
-        let has_sources =
-            options.like.is_given() || !options.config.is_empty() || options.copy.snapshot.is_some();
-        if has_sources {
-            let tools = tools::installed()
-                .ok_or_else(|| tools::not_in_the_core("--like, --config and --snapshot"))?;
-            return tools.read_twin(options, terminal, interrupts);
-        }
-        check_data_options(options)?;
-        Ok(Self { options: options.clone(), twin: cluster_description::of_blueprints(), snapshot: None })
-    }
 }
 
 /// Refuses options that contradict each other, as far as no file has to be read for it.

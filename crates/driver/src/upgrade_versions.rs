@@ -2,7 +2,8 @@
 
 use crate::error::{CommandError, usage};
 use crate::options::{Backend, DEFAULT_SERVER, RunOptions, ServerChoice};
-use crate::server_under_test::{ServerUnderTest, as_process, in_containers, resolve_server};
+use crate::resolve_server::{in_containers, resolve_server};
+use crate::server_under_test::{ServerUnderTest, as_process};
 use vaultquake_cluster::server::{OFFICIAL, Product, ServerSpec, platform};
 use vaultquake_model::Server;
 use vaultquake_run::runner::BackendChoice;

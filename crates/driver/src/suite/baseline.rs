@@ -8,6 +8,7 @@ use crate::error::CommandError;
 use crate::interrupts::Interrupts;
 use crate::options::RunOptions;
 use crate::progress_output::Console;
+use crate::resolve_twin::resolve_twin;
 use crate::twin_of_run::TwinOfRun;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -34,7 +35,7 @@ impl Baseline {
     ) -> Result<Self, CommandError> {
         let mut options = RunOptions { out: typed.out.join("against/runs"), ..typed.clone() };
         options.like.like = paths;
-        let cluster = TwinOfRun::read(&options, terminal, interrupts)
+        let cluster = resolve_twin(&options, terminal, interrupts)
             .map_err(|error| CommandError { why: error.why.replacen("--like", "--against", 1), ..error })?;
         Ok(Self { launcher: Launcher::new(cluster, terminal.clone()), edits: Vec::new(), _checkout: None })
     }

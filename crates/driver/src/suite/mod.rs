@@ -26,6 +26,7 @@ use crate::interrupts::Interrupts;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions, Shard};
 use crate::progress_output::Console;
+use crate::resolve_twin::resolve_twin;
 use crate::twin_of_run::{TwinOfRun, show_plan};
 use crate::writable_folders::check_out;
 use baseline::{Baseline, TrackedFiles};
@@ -88,7 +89,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let interrupts = Interrupts::listen()?;
     let within = typed.length;
     let typed = &RunOptions { length: None, ..typed.clone() };
-    let cluster = TwinOfRun::read(typed, &terminal, &interrupts)?;
+    let cluster = resolve_twin(typed, &terminal, &interrupts)?;
     let against = if typed.against.is_empty() {
         None
     } else {
