@@ -11,10 +11,10 @@ fn core(arguments: &[&str]) -> Output {
 }
 
 #[test]
-fn plans_a_scenario() {
-    let output = core(&["run", "leader-kill", "--plan"]);
+fn lists_the_scenarios() {
+    let output = core(&["scenarios"]);
     assert_eq!(output.status.code(), Some(0), "{}", String::from_utf8_lossy(&output.stderr));
-    assert!(String::from_utf8_lossy(&output.stdout).contains("kill"));
+    assert!(String::from_utf8_lossy(&output.stdout).contains("leader-kill"));
 }
 
 #[test]

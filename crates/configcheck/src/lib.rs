@@ -187,8 +187,10 @@ fn other_kind(files: &[ConfigFile]) -> Option<&'static str> {
         )
     } else if has(&["test"]) {
         Some("this is a file of vault-benchmark, not the configuration of a server")
+    } else if has(&["path"]) {
+        Some("this is a policy, not the configuration of a server")
     } else {
-        if has(&["path"]) { Some("this is a policy, not the configuration of a server") } else { None }
+        None
     }
 }
 

@@ -122,8 +122,8 @@ impl Response {
         })
     }
 
-    /// Expects a header for which `holds` is true. `name` is in lowercase, and `expectation` describes the value
-    /// for the report.
+    /// Expects a header for which `holds` is true. `name` is in lowercase, and `expectation` describes the
+    /// value for the report.
     pub fn header(&self, name: &str, expectation: &str, holds: impl FnOnce(&str) -> bool) -> Checked<&Self> {
         let value = self.received.headers[name].as_str();
         let found = value.is_some_and(holds);

@@ -1,9 +1,9 @@
 //! Finds a server's bugs without being told where: `vaultquake conform --explore`.
 //!
-//! `generator` draws requests from the server's `description`. A `session` sends them, and `invariants` adds the
-//! reads that the laws need. A law that seems broken yields a `case`: plain steps, and conditions on their
-//! responses. From then on the law is no longer needed. The same case is confirmed on fresh clusters, shrunk,
-//! tried on the other server and written as a script.
+//! `generator` draws requests from the server's `description`. A `session` sends them, and `invariants` adds
+//! the reads that the laws need. A law that seems broken yields a `case`: plain steps, and conditions on
+//! their responses. From then on the law is no longer needed. The same case is confirmed on fresh clusters,
+//! shrunk, tried on the other server and written as a script.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

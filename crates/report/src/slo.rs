@@ -110,12 +110,10 @@ fn reason_for_colour(slo: &SloReport) -> Option<&'static str> {
     let has_regressed = slo.findings.iter().any(|it| it.decides && it.key.kind == FindingKind::Regression);
     if has_regressed {
         Some("A regression fails the night even within your promises. If it is intended, use --accept.")
+    } else if is_missed && slo.verdict == Some(Verdict::Pass) && slo.fail_on == FailOn::News {
+        Some("A miss is no news if it is known, accepted, or of a built-in blueprint's promise.")
     } else {
-        if is_missed && slo.verdict == Some(Verdict::Pass) && slo.fail_on == FailOn::News {
-            Some("A miss is no news if it is known, accepted, or of a built-in blueprint's promise.")
-        } else {
-            None
-        }
+        None
     }
 }
 

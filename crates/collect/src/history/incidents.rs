@@ -234,12 +234,10 @@ fn changes_of_leader(
             } else if has_ended(&leader) {
                 ends.remove(&leader);
                 Some(Event::LeaderLost)
+            } else if !responds(&periods[last_led + 1]) && length(gap) <= election_s {
+                Some(Event::LeaderHung)
             } else {
-                if !responds(&periods[last_led + 1]) && length(gap) <= election_s {
-                    Some(Event::LeaderHung)
-                } else {
-                    None
-                }
+                None
             };
             let seen =
                 gap.iter().filter(|period| !period.responding.is_empty() || all_ended && period.targets > 0);

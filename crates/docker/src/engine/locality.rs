@@ -39,7 +39,8 @@ pub(super) fn has_option(info: &SystemInfo, name: &str) -> bool {
     parts.any(|part| part.strip_prefix("name=") == Some(name))
 }
 
-/// Identifies the network and the root folder of a process by files that every user may read, unlike those in `ns/`.
+/// Identifies the network and the root folder of a process by files that every user may read, unlike those in
+/// `ns/`.
 fn network_and_root(pid: &str) -> Option<(u64, String)> {
     let mounts = fs::read_to_string(format!("/proc/{pid}/mountinfo")).ok()?;
     let root = mounts

@@ -39,12 +39,10 @@ pub(crate) fn of_objects(objects: &[Node]) -> Vec<Deployed> {
     let read = |object: &Node| {
         if bank_vaults::is_resource(object) {
             bank_vaults::read(object, &all)
+        } else if is_of_operator(object) {
+            None
         } else {
-            if is_of_operator(object) {
-                None
-            } else {
-                workload::read(object, &all, &|risk| Some(risk.finding))
-            }
+            workload::read(object, &all, &|risk| Some(risk.finding))
         }
     };
     objects.iter().filter_map(read).collect()

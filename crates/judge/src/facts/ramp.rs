@@ -127,7 +127,8 @@ fn stage(facts: &Facts, index: usize, rate: f64, start_ms: f64, end_ms: f64) -> 
             } else if (was_slow || shared_cores(run).is_some())
                 && others_cores(run, start_ms, end_ms) > OTHERS_CORES_MAX
             {
-                // The control probe has priority, so it does not notice every process that delays the servers.
+                // The control probe has priority, so it does not notice every process that delays the
+                // servers.
                 Some(BUSY_WITH_OTHERS)
             } else if complete && was_slow && stolen_share(run, start_ms, end_ms) > STOLEN_SHARE_MAX {
                 Some(STOLEN)

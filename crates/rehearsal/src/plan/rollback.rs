@@ -13,8 +13,8 @@ pub fn join_command(cli: Cli, leader: &str) -> PlanCommand {
     cli.run(&format!("operator raft join{ca} {}", shell_quote(leader)))
 }
 
-/// What [`vaultquake_cluster::bootstrap::restore::restore`] does to an empty node that runs. `keys` names the shares that unseal it, if
-/// any do.
+/// What [`vaultquake_cluster::bootstrap::restore::restore`] does to an empty node that runs. `keys` names the
+/// shares that unseal it, if any do.
 pub fn restore_steps(cli: Cli, file: &str, keys: Option<&str>) -> [PlanStep; 3] {
     let unseal = || keys.map(|_| cli.run("operator unseal"));
     let (shares, until) =

@@ -5,7 +5,8 @@
 //! * **Side by side.** Each request goes to both at once, so a difference can be tried again right away.
 //! * **The servers decide.** Policies only choose the requests. No table of versions takes part.
 //! * **Entry by entry.** A [`Change`] accounts for all that a command wrote to the store.
-//! * **As load.** [`prepare_playlist`] gives the requests of audit logs with their times, for a run on one copy.
+//! * **As load.** [`prepare_playlist`] gives the requests of audit logs with their times, for a run on one
+//!   copy.
 //! * **Only for copies.** It overwrites passwords, trusted keys and secrets.
 
 mod access_diff;

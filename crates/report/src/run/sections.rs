@@ -109,8 +109,8 @@ pub fn stale_reads(result: &RunResult, most: usize) -> Option<Block> {
     }
 }
 
-/// The kinds of violations in a row, each with its code and the first lines of its evidence. `location` has the
-/// rest.
+/// The kinds of violations in a row, each with its code and the first lines of its evidence. `location` has
+/// the rest.
 pub fn violations(row: &InvariantRow, kinds_max: usize, lines_max: usize, location: &str) -> Block {
     let kinds = crate::violations::kinds(row);
     let shown = each(kinds.iter().take(kinds_max), |kind| {

@@ -211,8 +211,10 @@ impl Record {
         let mut logs = self.audit.iter().flatten().filter_map(|device| device.file.as_deref());
         if node.store_disk() == Some(disk) {
             Some("the store")
+        } else if logs.any(|log| node.disk_of(log) == Some(disk)) {
+            Some("the audit log")
         } else {
-            if logs.any(|log| node.disk_of(log) == Some(disk)) { Some("the audit log") } else { None }
+            None
         }
     }
 

@@ -72,8 +72,8 @@ impl VaultReleases {
     }
 }
 
-/// Returns the program in a temporary file in the folder of the slot. It has been checked but not executed. The caller
-/// holds the lock of the slot.
+/// Returns the program in a temporary file in the folder of the slot. It has been checked but not executed.
+/// The caller holds the lock of the slot.
 pub(super) fn unpacked(
     slot: &Slot,
     version: &str,

@@ -38,8 +38,8 @@ pub struct SingleNode {
 }
 
 impl SingleNode {
-    /// Writes its files into `folder`, and does not start it. Of the scenario only the settings of the servers
-    /// are used.
+    /// Writes its files into `folder`, and does not start it. Of the scenario only the settings of the
+    /// servers are used.
     pub fn prepare(
         copied: &Arc<CopiedCluster>,
         program: (&Path, &Server),
