@@ -167,8 +167,8 @@ pub fn loss(ctx: Testbed) -> Result<(), Failed> {
             let mut came = 0;
             for _ in 0..4 {
                 let Seen { sent: packets, arrived, .. } = controller.probe(&id("n1"), &id("n2")).await?;
-                sent = sent + packets;
-                came = came + arrived;
+                sent += packets;
+                came += arrived;
             }
             let lost = f64::from(sent - came) / f64::from(sent);
             // Five standard deviations of 200 packets.
