@@ -115,11 +115,14 @@ impl Corrupt {
         if !self.checks.spread {
             return None;
         }
-        injection.record_probe(node, DamageProbe::Backup, backup::inspect(context, injection).await);
+        let backed_up = backup::inspect(context, injection).await;
+        let backed_up = backed_up.and_then(|event| unless_replaced(context, injection, event));
+        injection.record_probe(node, DamageProbe::Backup, backed_up);
         // The first of the others stays intact. A leader that steps down prefers it.
         let follower = context.view.running().into_iter().rfind(|other| other != node)?;
         let replicated = repair::replicate(context, injection, &follower).await;
         let is_intact = matches!(replicated, Ok(DamageEvent::Replicated { is_intact: true }));
+        let replicated = replicated.and_then(|event| unless_replaced(context, injection, event));
         injection.record_probe(&follower, DamageProbe::Replication, replicated);
         if is_intact { None } else { Some(follower) }
     }
@@ -160,14 +163,28 @@ async fn observe(context: &FaultContext, injection: &Injection) -> Result<Damage
 async fn read(context: &FaultContext, injection: &Injection, node: &NodeId) -> Result<DamageEvent> {
     let log_start = symptoms::log_length(context, node);
     let (is_leader, outcome) = injection.secret.read(context, node).await?;
-    // The snapshot may have come at any time since the damage.
-    if outcome == SecretRead::Correct
+    let logged = symptoms::logged_damage(context, node, log_start)?;
+    unless_replaced(context, injection, DamageEvent::Read { is_leader, outcome, logged })
+}
+
+/// A snapshot can replace the damaged file at any time. An intact secret then says nothing about the damage.
+fn unless_replaced(context: &FaultContext, injection: &Injection, event: DamageEvent) -> Result<DamageEvent> {
+    if shows_intact_secret(&event)
         && injection.corruption.file == StoreFile::Data
-        && symptoms::has_installed_snapshot(context, node, injection.log_start)?
+        && symptoms::has_installed_snapshot(context, &injection.node, injection.log_start)?
     {
-        return Err(replaced_by_a_snapshot(node));
+        return Err(replaced_by_a_snapshot(&injection.node));
     }
-    Ok(DamageEvent::Read { is_leader, outcome, logged: symptoms::logged_damage(context, node, log_start)? })
+    Ok(event)
+}
+
+fn shows_intact_secret(event: &DamageEvent) -> bool {
+    matches!(
+        event,
+        DamageEvent::Read { outcome: SecretRead::Correct, .. }
+            | DamageEvent::BackedUp { is_intact: true }
+            | DamageEvent::Replicated { is_intact: true }
+    )
 }
 
 fn replaced_by_a_snapshot(node: &NodeId) -> Error {
