@@ -67,8 +67,9 @@ impl ServerProcess {
         }
     }
 
-    pub(crate) fn note_at(&mut self, index: &SourceLocation, difference: FileDifference) {
-        self.differences.push(FileDifference { lines: vec![index.line], ..difference.in_file(&index.file) });
+    pub(crate) fn note_at(&mut self, location: &SourceLocation, difference: FileDifference) {
+        self.differences
+            .push(FileDifference { lines: vec![location.line], ..difference.in_file(&location.file) });
     }
 
     pub(crate) fn skip(&mut self, location: &SourceLocation, key: &str) {

@@ -239,8 +239,8 @@ impl<'d> Context<'d> {
     }
 
     /// The same in other words.
-    pub fn report(&self, what: impl Into<String>, index: &SourceLocation) -> Finding {
-        self.report_at(what, [index.clone()])
+    pub fn report(&self, what: impl Into<String>, location: &SourceLocation) -> Finding {
+        self.report_at(what, [location.clone()])
     }
 
     pub fn report_at(

@@ -9,7 +9,7 @@ const SCHEDULE_KEYS: [&str; 6] = ["schedule", "oncalendar", "onunit", "interval"
 
 /// Files that are silent about a backup leave it unknown. Here they had one, and a file of it is gone.
 pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
-    let (Fact::Read(Backup::Every(interval), index), Fact::Unknown) =
+    let (Fact::Read(Backup::Every(interval), location), Fact::Unknown) =
         (old.backup_of_jobs(), new.backup_of_jobs())
     else {
         return None;
@@ -20,7 +20,7 @@ pub fn lost_backup(old: &Deployment, new: &Deployment) -> Option<Risk> {
     let advice = "Keep it. If something else makes the backups now, give --accept `code: no-backup`.";
     let is_stated = |side: &Deployment| matches!(side.facts.backup, Fact::Stated(..));
     if files(new) < files(old) && (is_stated(old) || !is_stated(new)) {
-        Some(Risk::new(Code::NoBackup, Harm::LosesData, what).at([index]).advising(advice))
+        Some(Risk::new(Code::NoBackup, Harm::LosesData, what).at([location]).advising(advice))
     } else {
         None
     }

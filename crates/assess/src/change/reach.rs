@@ -44,9 +44,9 @@ impl Reach<'_> {
         }))
         .chain(only_read.map(|location| (location, "What changed here reached no drill.".into())))
         .chain(facts::not_compared(old, new));
-        let entries = lines.map(|(index, done): (SourceLocation, String)| {
+        let entries = lines.map(|(location, done): (SourceLocation, String)| {
             let found = Difference::new(FileDifference::decisive(done, "its effect"));
-            let mut entry = Difference { code: Code::UntestedChange, ..found.at([index]) };
+            let mut entry = Difference { code: Code::UntestedChange, ..found.at([location]) };
             entry.accept(self.accepted);
             entry
         });

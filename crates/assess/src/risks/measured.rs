@@ -63,10 +63,13 @@ fn lost_writes(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let what = format!("{} loses {loss}.", capitalised(&subjects(&costs)));
     let deployment = &variant.deployment;
     let setting = deployment.operations.synchronous_commit.as_ref().filter(|commit| !commit.value);
-    let index = setting.map_or(&deployment.server.storage_location, |commit| &commit.location).clone();
+    let location = setting.map_or(&deployment.server.storage_location, |commit| &commit.location).clone();
     let evidence =
         costs.iter().filter_map(|cost| Some(losses(cost).next()?.run.join("report.html"))).collect();
-    Some(Risk { evidence, ..Risk::new(Code::LostWrites, Harm::LosesData, what).at([index]).seen_in(&costs) })
+    Some(Risk {
+        evidence,
+        ..Risk::new(Code::LostWrites, Harm::LosesData, what).at([location]).seen_in(&costs)
+    })
 }
 
 fn stale_reads(variant: &Variant, forecast: &Forecast) -> Option<Risk> {

@@ -119,12 +119,13 @@ fn device(device: &AuditRecord) -> Option<Located<AuditDevice>> {
 pub fn disagreements(record: &Record, of_files: &Deployment) -> Vec<Disagreement> {
     let mut found = Vec::new();
     for (running, written) in facts(record).sheet().into_iter().zip(of_files.facts.sheet()) {
-        let (Some(value), Some(other), Some(index)) = (running.value, written.value, written.location) else {
+        let (Some(value), Some(other), Some(location)) = (running.value, written.value, written.location)
+        else {
             continue;
         };
         let is_of_series = running.fact == FactName::Version && value.starts_with(&format!("{other}."));
         if running.basis == Basis::Read && value != other && !is_of_series {
-            let locations = [index].into_iter().chain(running.location);
+            let locations = [location].into_iter().chain(running.location);
             found.push(Disagreement {
                 name: running.fact.describe().label,
                 running: value,

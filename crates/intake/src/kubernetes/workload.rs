@@ -163,8 +163,8 @@ impl Workload<'_> {
             if is_uncertain && rests_on_whole_text {
                 continue;
             }
-            let index = self.location_of(&risk, deployed);
-            risk.finding = Finding { object: None, ..risk.finding.at([index]) };
+            let location = self.location_of(&risk, deployed);
+            risk.finding = Finding { object: None, ..risk.finding.at([location]) };
             deployed.findings.extend(adapt(risk));
         }
         super::hazards::add(server, object, container, objects, deployed);

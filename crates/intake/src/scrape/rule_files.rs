@@ -21,7 +21,7 @@ pub fn keep_loaded(
         file.get("rule_files").is_some() || file.entries().len() > 1 && file.get("remote_write").is_none()
     };
     let Some(file) = configurations.iter().find(evaluates) else { return Vec::new() };
-    let index = file.location_of("rule_files");
+    let location = file.location_of("rule_files");
     let patterns: Vec<_> = configurations.iter().flat_map(|file| file.list("rule_files")).collect();
     let mut uncertainties = Vec::new();
     sources.retain(|source| {
@@ -36,7 +36,7 @@ pub fn keep_loaded(
         }
         if named.is_empty() {
             let reason =
-                format!("the `rule_files` of {index} do not name it; add it, or list it under `reviewed`");
+                format!("the `rule_files` of {location} do not name it; add it, or list it under `reviewed`");
             deployment.leave(&source.file, &reason);
         } else {
             let done = format!("{} was loaded, although this names another folder.", source.file.display());
@@ -48,8 +48,8 @@ pub fn keep_loaded(
         !named.is_empty()
     });
     if sources.is_empty() {
-        deployment.take(&index.file, FileRole::ScrapeConfiguration);
-        deployment.operations.details.saw(Property::NoRuleFileLoaded, [index]);
+        deployment.take(&location.file, FileRole::ScrapeConfiguration);
+        deployment.operations.details.saw(Property::NoRuleFileLoaded, [location]);
     }
     uncertainties
 }

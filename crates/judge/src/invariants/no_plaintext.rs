@@ -20,7 +20,7 @@ pub fn check(facts: &Facts) -> Checked {
     // A secret in Vaultquake's own files is not the server's failure. It ends the run with an error of the
     // harness.
     let of_servers = search.hits.iter().filter(|hit| hit.kind != PlaceKind::RunFolder);
-    let files: u64 = search.places.iter().map(|index| index.files).sum();
+    let files: u64 = search.places.iter().map(|searched| searched.files).sum();
     let bytes: u64 = search.places.iter().map(|index| index.bytes).sum();
     let extent = format!(
         "searched {files} files ({:.1} MB) for {} secrets in {} encodings",

@@ -41,7 +41,7 @@ fn share(bound: Bound, whole: u64, of: u64, uncertainties: Vec<String>) -> Judge
 /// The secrets that were found in plaintext.
 pub fn secrecy(facts: &Facts, bound: Bound) -> Judged {
     let Some(search) = facts.plaintext_search() else { return Measurement::unknown(NOT_READ).into() };
-    let files: u64 = search.places.iter().map(|index| index.files).sum();
+    let files: u64 = search.places.iter().map(|searched| searched.files).sum();
     let figure = Measurement { samples: files, ..Measurement::exact(&bound, search.hits_total as f64) };
     let uncertainties = facts.doubts_of(search);
     // A secret that was found is proof, even if other files could not be searched.

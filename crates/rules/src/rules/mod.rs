@@ -53,7 +53,7 @@ fn settle(safeguard: Safeguard, safeguards: &mut Safeguards, findings: &mut Vec<
         .min_by_key(|finding| finding.guesses.len());
     match (safeguards.get(safeguard).clone(), found) {
         (Fact::Stated(true, _), _) => findings.retain(|finding| finding.code != code),
-        (Fact::Stated(false, index), None) => findings.push(rule(code).finding(code).at([index])),
+        (Fact::Stated(false, location), None) => findings.push(rule(code).finding(code).at([location])),
         (Fact::Stated(false, _), Some(finding)) => finding.guesses.clear(),
         (_, Some(finding)) => {
             let location =

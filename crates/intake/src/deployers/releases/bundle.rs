@@ -86,16 +86,16 @@ pub struct Origin {
 }
 
 impl Origin {
-    pub fn at(index: &SourceLocation) -> Self {
+    pub fn at(location: &SourceLocation) -> Self {
         Self {
-            location: index.clone(),
+            location: location.clone(),
             start: 0,
             unit: None,
             cluster: None,
             is_listed: false,
             is_loose: false,
             names: Vec::new(),
-            files: vec![index.file.clone()],
+            files: vec![location.file.clone()],
             gaps: Vec::new(),
             command: KUBECTL_GET.into(),
         }
