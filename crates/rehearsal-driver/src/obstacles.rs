@@ -52,6 +52,17 @@ pub(super) fn downgrade(from: &Server, to: &Server) -> Option<Obstacle> {
     }
 }
 
+/// `platform` is a noun phrase, such as `a Nomad job`.
+pub(super) fn lacking_commands(platform: &str) -> Obstacle {
+    obstacle(
+        "platform",
+        Inconclusive,
+        format!("The servers are deployed as {platform}, for which the plan has no commands."),
+        "Write your own steps, which restart one standby at a time and the leader last. Try them on a test \
+         cluster, and then accept this.",
+    )
+}
+
 /// Rewritten files always get the option, so their servers cannot show that it is missing.
 pub(super) fn lacking_mlock(config: &ServerConfig, from: &Server, to: &Server) -> Option<Obstacle> {
     const OPTION: &str = "disable_mlock";

@@ -1,7 +1,7 @@
 //! Makes the run of a rehearsal from its twin: the steps that fit the team's way, and what comes with the new
 //! version.
 
-use super::obstacles::{downgrade, lacking_mlock, obstacles};
+use super::obstacles::{downgrade, lacking_commands, lacking_mlock, obstacles};
 use std::sync::Arc;
 use vaultquake_driver::client_programs::{SearchPath, find_programs};
 use vaultquake_driver::cluster_description::ClusterDescription;
@@ -49,6 +49,7 @@ impl Upgrade<'_> {
             .obstacles
             .extend(self.sources.record().into_iter().flat_map(|it| obstacles(it, &run.from.server.version)));
         rehearsal.obstacles.extend(downgrade(&run.from.server, &run.last_server().server));
+        rehearsal.obstacles.extend(self.sources.platform_without_commands().map(lacking_commands));
         loop {
             let mut placed = run.clone();
             self.twin.place(&mut placed.scenario, true, &run.from.server);

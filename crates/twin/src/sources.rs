@@ -158,6 +158,18 @@ impl Sources {
         self.deployment.as_ref().map(Deployment::upgrade_method).unwrap_or_default()
     }
 
+    /// What deploys the servers, unless they are services of machines that last.
+    pub fn platform_without_commands(&self) -> Option<&'static str> {
+        let deployment = self.deployment.as_ref()?;
+        let is_in_containers = deployment.server.hosts.iter().any(|host| host.process.has_image);
+        let is_in_group = deployment.operations.replacing_group().is_some();
+        if deployment.is_on_kubernetes || is_in_containers || is_in_group {
+            Some(deployment.deployed_by)
+        } else {
+            None
+        }
+    }
+
     /// The longest time for a restore, and the oldest backup, that the team promises.
     pub fn rto_and_rpo(&self) -> [Option<vaultquake_model::Span>; 2] {
         self.deployment
