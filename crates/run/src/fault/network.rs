@@ -355,14 +355,14 @@ mod tests {
         let (context, _links, _folder) = setup(None).await;
         let fault = Link::new(Some(LinkFault { between: Between::Clients, ..cut(Shape::Group) }));
         assert_eq!(fault.needs(), [Ability::CutClients]);
-        keep_seeing(&context, 0, Role::Active);
+        let observer = keep_seeing(&context, 0, Role::Active);
         let nodes = n1();
         let waiting = fault.inject(&context, "f1", &nodes);
         tokio::pin!(waiting);
         let early = tokio::time::timeout(Duration::from_millis(100), &mut waiting).await;
         assert!(early.is_err(), "a node that answers was taken for one that is cut off");
+        observer.abort();
         keep_seeing(&context, 0, Role::Unreachable);
-        // The two observers report different roles. One report of an unreachable node is enough.
         let injected = waiting.await;
         let evidence = injected.applied.unwrap_or_else(|reason| panic!("{reason}")).evidence;
         assert!(evidence.contains("n1 seen unreachable"), "{evidence}");

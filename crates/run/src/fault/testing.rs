@@ -250,13 +250,14 @@ pub fn journal(folder: &tempfile::TempDir) -> Vec<Entry> {
 }
 
 /// Reports this role for a node every 5 ms from now on.
-pub fn keep_seeing(context: &Arc<FaultContext>, index: usize, role: Role) {
+pub fn keep_seeing(context: &Arc<FaultContext>, index: usize, role: Role) -> tokio::task::AbortHandle {
     let view = context.view.clone();
     view.saw(index, role);
-    tokio::spawn(async move {
+    let observer = tokio::spawn(async move {
         loop {
             tokio::time::sleep(Duration::from_millis(5)).await;
             view.saw(index, role);
         }
     });
+    observer.abort_handle()
 }
