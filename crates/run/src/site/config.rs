@@ -101,9 +101,15 @@ impl NodeConfig {
         self.variable("RAFT_NODE_ID").or_else(|| self.raft()?.text("node_id"))
     }
 
+    /// The values of an option of `retry_join`. The server ignores one outside of the storage block.
+    pub fn joins(&self, key: &str) -> Vec<String> {
+        let options = self.raft().into_iter().flat_map(|raft| raft.body.descendants());
+        options.filter(|option| option.name() == key).filter_map(|option| option.value.text()).collect()
+    }
+
     /// The hosts of its `retry_join`.
     pub fn peers(&self) -> Vec<String> {
-        self.texts("leader_api_addr").iter().filter_map(|text| host_name(text)).collect()
+        self.joins("leader_api_addr").iter().filter_map(|text| host_name(text)).collect()
     }
 
     pub fn listeners(&self) -> Vec<Stanza<'_>> {

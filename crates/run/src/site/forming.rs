@@ -113,7 +113,7 @@ impl Forming<'_> {
                 FileDifference::minor(done, "whether a new node finds the cluster by itself");
             let is_host = |peer: &String| self.hosted.site.network.find(peer).is_some();
             let known = node.config.peers().into_iter().filter(is_host).count();
-            difference.can_change_result = known < node.config.texts("leader_api_addr").len();
+            difference.can_change_result = known < node.config.joins("leader_api_addr").len();
             self.hosted.site.account.note([difference.in_file(node.config.path())]);
             let port = leader.process.launch.lock().unwrap().api.port();
             let at = std::net::SocketAddr::new(leader.process.host.address, port);

@@ -155,7 +155,7 @@ fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
         .collect();
     let share_a_host =
         sockets.iter().any(|(host, port)| sockets.iter().any(|other| other.0 == *host && other.1 != *port));
-    let joins_locally = configs[0].peers().is_empty() && configs[0].texts("leader_api_addr").len() > 1;
+    let joins_locally = configs[0].peers().is_empty() && configs[0].joins("leader_api_addr").len() > 1;
     if share_a_host || is_local(configs[0]) && (joins_locally || !is_listed && configs[0].peers().is_empty())
     {
         bail!("the files put several nodes on one machine");
