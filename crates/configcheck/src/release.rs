@@ -58,6 +58,16 @@ impl Release {
         self.product == product && self.version.numbers >= numbers
     }
 
+    /// Whether HashiCorp's image of it cannot lock its memory even with IPC_LOCK. It runs as `vault`, and its
+    /// program lacks the file capability (HashiCorp's important change `ipc_lock-removed`).
+    pub fn has_image_without_mlock(&self) -> bool {
+        let first_patches = [[1, 19, 18], [1, 20, 12], [1, 21, 7]];
+        let is_patched = |first: &[u64; 3]| {
+            self.version.series() == (first[0], first[1]) && self.is_since(Product::Vault, *first)
+        };
+        self.is_since(Product::Vault, [2, 0, 2]) || first_patches.iter().any(is_patched)
+    }
+
     /// Whether it may have options and types that are in none of our lists.
     pub(crate) fn may_have_more(&self) -> bool {
         self.is_enterprise || self.version > Self::newest(self.product).version

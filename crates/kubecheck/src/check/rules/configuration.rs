@@ -173,21 +173,32 @@ pub fn mlock(server: &Server, checked: &mut Checked) {
     let is_decided = server.product == Product::Vault
         && server.is_config_complete()
         && server.lacks_variable("DISABLE_MLOCK");
-    if let (Some(setting), false, true) = (setting, server.may_lock_memory(), is_decided) {
+    let Some(setting) = setting else { return };
+    let cannot_lock = server.image().contains("hashicorp/vault")
+        && !server.parsed.is_release_guessed
+        && server.parsed.release.has_image_without_mlock();
+    if !is_decided || server.may_lock_memory() && !cannot_lock {
+        return;
+    }
+    let holder = server.holder_of(setting.at.path);
+    let finding = if cannot_lock {
+        checked.error(Code::MlockDenied, holder, "The server does not start: `Failed to lock memory`").reason(
+            "the program in this image cannot use the capability IPC_LOCK (hashicorp/vault#31919; read, not run)",
+        )
+    } else {
         checked
             .warn(
                 Code::MlockDenied,
-                server.holder_of(setting.at.path),
+                holder,
                 "Vault does not start on a node that limits locked memory, as most do",
             )
             .reason("it is set to lock all of its memory, and lacks the capability IPC_LOCK")
-            .seen(format!("{}: `disable_mlock` is false", setting.at))
-            .fix(
-                server
-                    .configure(setting.at.path, Edit::Remove { option: "disable_mlock" })
-                    .advise("the chart then sets it to true, so swap must be off or encrypted"),
-            );
-    }
+    };
+    finding.seen(format!("{}: `disable_mlock` is false", setting.at)).fix(
+        server
+            .configure(setting.at.path, Edit::Remove { option: "disable_mlock" })
+            .advise("the chart then sets it to true, so swap must be off or encrypted"),
+    );
 }
 
 pub fn licence(server: &Server, checked: &mut Checked) {
