@@ -4,12 +4,13 @@ use crate::details::*;
 use crate::facts::*;
 use crate::running::Record;
 use crate::uncertain::{Guesses, Uncertain};
-use crate::{Code, Finding, Harm, Located, SourceLocation};
+use crate::{Code, Finding, Harm, Located, OnUpgrade, SourceLocation};
 use vaultquake_model::Product;
 
 pub struct Rule {
     /// The usual harm. A finding can have another.
     pub harm: Harm,
+    pub on_upgrade: OnUpgrade,
     /// One sentence, which is also that of a finding without words of its own.
     pub summary: &'static str,
     pub explanation: &'static str,
@@ -40,8 +41,10 @@ impl Rule {
             Harm::Unnoticed => "a failure goes unnoticed",
             Harm::LessReserve => "less reserve than it seems",
         };
+        let on_upgrade = self.on_upgrade.in_words().map(|effect| format!("* **In an upgrade:** {effect}.\n"));
+        let on_upgrade = on_upgrade.unwrap_or_default();
         format!(
-            "{summary} {explanation}\n\n```text\n{example}\n```\n\n* **Usual harm:** {harm}.\n* **Advice:** {advice}\n"
+            "{summary} {explanation}\n\n```text\n{example}\n```\n\n* **Usual harm:** {harm}.\n{on_upgrade}* **Advice:** {advice}\n"
         )
     }
 

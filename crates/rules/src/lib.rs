@@ -11,11 +11,13 @@ mod balancer_wording;
 mod context;
 pub mod details;
 pub mod facts;
+mod on_upgrade;
 mod rules;
 pub mod running;
 mod uncertain;
 
 pub use context::{Check, Context, Rule};
+pub use on_upgrade::OnUpgrade;
 pub use rules::{check, guesses_of, rule};
 pub use uncertain::Uncertain;
 

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The alert for a sealed node also fires for a healthy one.",
     explanation: "Until a node is unsealed, it knows the name of its cluster only from `cluster_name`, so \
                   it leaves a second series at 0.",

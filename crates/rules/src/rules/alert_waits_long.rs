@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The quickest alert for an outage waits ten minutes or longer.",
     explanation: "That is nearly half of what an SLO of 99.95 % allows in a month.",
     example: "expr: vault_core_unsealed == 0\nfor: 15m",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "PostgreSQL acknowledges writes before they are on disk, so its crash loses the last of them.",
     explanation: "The server has by then told its clients that these writes succeeded.",
     example: "synchronous_commit = off",

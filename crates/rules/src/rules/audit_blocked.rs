@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A blocked audit device stopped requests in a drill.",
     explanation: "The leader serves nothing that it cannot log, and does not step down for that.",
     example: "vault audit enable socket address=logs:9090",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "An audit device is a socket, which can block.",
     explanation: "A second device helps if the collector is away, but not if it accepts connections and \
                   stops reading.",

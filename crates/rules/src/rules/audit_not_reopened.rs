@@ -5,6 +5,7 @@ use vaultquake_model::LogRotation;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "After a log rotation, the server keeps writing to its old audit file.",
     explanation: "It opens the new file only on SIGHUP, and logrotate later removes the old one.",
     example: "/var/log/vault/audit.log {\n  compress\n}",

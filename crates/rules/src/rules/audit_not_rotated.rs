@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Nothing rotates the audit file.",
     explanation: "It grows until its disk is full. logrotate skips a whole stanza for one argument that it \
                   refuses.",

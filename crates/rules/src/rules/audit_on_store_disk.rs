@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The audit log is in the folder of the store, so as it grows it fills the store's disk.",
     explanation: "A log that is only beside the store counts as a lesser risk.",
     example: "file_path=/opt/vault/data/audit.log",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::BarsAlways,
     summary: "Autopilot removes a node that is only rebooted or repaired.",
     explanation: "The node must then be wiped to join again.",
     example: "-cleanup-dead-servers=true -dead-server-last-contact-threshold=1m -min-quorum=3   # with five \

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The backup job has no deadline and forbids a second run, so one stuck pod ends all backups.",
     explanation: "No job fails then, so an alert on failures stays silent.",
     example: "concurrencyPolicy: Forbid",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The bucket of the backups has `force_destroy`, so destroying or renaming it deletes them all.",
     explanation: "The `terraform destroy` that removes the cluster then removes its backups too.",
     example: "force_destroy = true",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "The snapshot did not restore.",
     explanation: "`assess` restores it with your keys to a new cluster in a sandbox.",
     example: "{\"errors\":[\"permission denied\"]}   # the content of raft.snap",

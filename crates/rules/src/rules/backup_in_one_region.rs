@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "All backups are in the region of the cluster, and are lost with it.",
     explanation: "No resource among your files replicates their bucket.",
     example: "resource \"aws_s3_bucket\" \"backups\" {}",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Backups are deleted after three days or less.",
     explanation: "A deletion on a Friday is noticed later than that.",
     example: "expiration { days = 1 }",

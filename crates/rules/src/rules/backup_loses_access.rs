@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The backup job lacks its token, or will lose it.",
     explanation: "Such a job can work for weeks, and then fail at every run.",
     example: "vault token create -policy=snapshots",

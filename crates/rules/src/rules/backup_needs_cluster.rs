@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The backup is encrypted with a key from the cluster, so it is useless once that is lost.",
     explanation: "The key is then only inside the backup itself.",
     example: "vault write transit/encrypt/backups plaintext=@raft.snap",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The backup job asks one fixed node, so there is no backup while that node is away.",
     explanation: "The cluster goes on without that node, so nobody need notice.",
     example: "VAULT_ADDR=https://vault-1:8200",

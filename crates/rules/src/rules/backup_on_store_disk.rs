@@ -5,6 +5,7 @@ use std::path::Path;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "No backup leaves the nodes, so all are lost with them.",
     explanation: "A backup on the same disk, machine or Kubernetes cluster helps only against a deletion \
                   inside the store.",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Each backup overwrites the one before, so a failed run or an unnoticed deletion leaves none \
               to restore.",
     explanation: "A bucket that keeps versions is exempt.",

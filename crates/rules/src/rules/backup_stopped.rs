@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A backup job exists, and does not run.",
     explanation: "It is turned off, or cron or systemd refuses it.",
     example: "0 0/6 * * * root /usr/local/bin/backup",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The backup job does not check the server's response, so it keeps an error or a redirect as a \
               snapshot, and succeeds.",
     explanation: "`curl` succeeds whatever the status is, unless it is told otherwise.",

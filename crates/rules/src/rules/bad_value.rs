@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "An option has a value that the server or the chart refuses.",
     explanation: "Switches, durations and sizes each have their own syntax.",
     example: "max_lease_ttl = \"1y\"",

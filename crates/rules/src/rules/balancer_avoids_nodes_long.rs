@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "nginx avoids a node for a minute or more after it has failed.",
     explanation: "After a restart of all nodes, the outage lasts that much longer.",
     example: "server vault-1:8200 fail_timeout=300;",

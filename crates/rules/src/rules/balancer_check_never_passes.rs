@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Even the leader fails the balancer's health check.",
     explanation: "The balancer then sends requests to no node, or to all of them.",
     example: "http-check expect status 204",

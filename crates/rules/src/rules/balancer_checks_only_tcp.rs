@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "The balancer only checks that a node accepts connections.",
     explanation: "A sealed node does, and fails every request.",
     example: "health_check { protocol = \"TCP\" }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "The balancer takes longer to follow a new leader than the cluster takes to elect one.",
     explanation: "Clients wait for both.",
     example: "default-server inter 20s fall 3",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "The health check drops a leader that is only slow.",
     explanation: "No other node passes the check, so slow responses become errors.",
     example: "timeout check 500ms",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "Requests through the balancer kept failing, although the cluster served.",
     explanation: "The balancer went on using a node that was lost or sealed, or kept its connections to it.",
     example: "server vault-1 10.0.0.1:8200",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::BarsAlways,
     summary: "The balancer does not list every node.",
     explanation: "It has no way to a leader among the others.",
     example: "server vault-1 vault-1:8200 check\nserver vault-2 vault-2:8200 check   # of three nodes",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "A sealed node passes the balancer's health check.",
     explanation: "That is often set to reach a new node for its initialisation, and then stays.",
     example: "option httpchk GET /v1/sys/health?sealedcode=200",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "The balancer sends requests to every node, whatever its state.",
     explanation: "A sealed node accepts connections, and fails every request.",
     example: "server vault-1 10.0.0.1:8200",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The disruption budget refuses every eviction.",
     explanation: "A drain then hangs, or is forced.",
     example: "maxUnavailable: 0",

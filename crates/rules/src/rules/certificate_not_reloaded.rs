@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A renewed certificate is never served.",
     explanation: "The server reads its certificate only at a start and on SIGHUP.",
     example: "certbot renew",

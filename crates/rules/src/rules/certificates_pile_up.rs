@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "This PKI role stores each of its short-lived certificates, and no file tidies them, so the \
               store grows without end.",
     explanation: "Expired certificates stay until a tidy removes them.",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Caution,
     summary: "An Agent or Proxy exits during an outage, or after its first login.",
     explanation: "Unless a supervisor starts it again, its secrets are never renewed.",
     example: "template_config { exit_on_retry_failure = true }",

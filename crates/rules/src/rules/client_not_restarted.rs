@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "An Agent or Proxy that exits stays down until a person starts it, because nothing restarts it.",
     explanation: "Its application keeps old secrets until they expire.",
     example: "ExecStart=/usr/bin/vault agent\nRestart=no",

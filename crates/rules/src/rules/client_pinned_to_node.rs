@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Caution,
     summary: "An Agent or Proxy has the address of one node.",
     explanation: "It has no service while that node is down or sealed, although the cluster serves.",
     example: "vault { address = \"https://vault-1:8200\" }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "An Agent or Proxy removes its secret id after reading it.",
     explanation: "That is the default, and after a restart it cannot log in until it gets a new one.",
     example: "config = { secret_id_file_path = \"/etc/shop/secret-id\" }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "An Agent repeats a request without end.",
     explanation: "A template that issues a certificate, or is denied, can load the cluster without any \
                   fault.",

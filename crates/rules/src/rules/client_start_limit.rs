@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "systemd gives up on a client during an outage.",
     explanation: "The client exits again after each start, and stays down when the cluster is back.",
     example: "StartLimitIntervalSec=1h",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "An Agent or Proxy waits long between its attempts.",
     explanation: "It comes back that much later than the cluster.",
     example: "max_backoff = \"1h\"",

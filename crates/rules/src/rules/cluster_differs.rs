@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Caution,
     summary: "The running cluster differs from its files.",
     explanation: "Either the files were never applied, or somebody has changed the cluster by hand.",
     example: "nodes: 5   # the cluster has three voters",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Network policies block Raft's port.",
     explanation: "Without port 8201 the servers cannot elect a leader or forward requests.",
     example: "ingress: [{ ports: [{ port: 8200 }] }]",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "One kind of event takes a tenth or more of the error budget.",
     explanation: "Its cost is the measured outage times its rate, which is assumed unless you state it.",
     example: "slo: 99.999",

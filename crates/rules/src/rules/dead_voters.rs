@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "Raft counts voters that are dead.",
     explanation: "They raise the quorum, and do not help to reach it.",
     example: "{ id: old, votes: true, is_alive: false }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Bars,
     summary: "The server runs with `-dev`.",
     explanation: "A dev server keeps its data in memory. The makers' images start one unless they get \
                   another command.",

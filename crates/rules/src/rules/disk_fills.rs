@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "A disk with the store or the audit log is at least 80 % full, or will be full soon.",
     explanation: "A leader with a full disk stops serving, and no other node need take over.",
     example: "{ path: /data, used_mib: 900, free_mib: 100 }",

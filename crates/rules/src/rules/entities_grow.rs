@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Logins keep creating entities.",
     explanation: "Entities do not expire, and each new leader has to load them all.",
     example: "user_claim=job_id",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Raft has an even number of voters.",
     explanation: "They survive no more losses than one fewer would. A redundancy zone of Vault Enterprise \
                   counts as one voter.",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "One of your files does not work, even without a fault.",
     explanation: "A program refuses it in the drills, or Prometheus does not load or deliver your alerts.",
     example: "rule_files: [other.yml]",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "With `fsync` off, a power loss can corrupt the database, and so the whole store.",
     explanation: "PostgreSQL then never waits for its disk.",
     example: "fsync = off",

@@ -5,6 +5,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Caution,
     summary: "A scaling group replaces the survivors of a lost quorum.",
     explanation: "Since Vault 1.19, a standby without a leader responds with 474, whatever `standbyok` says.",
     example: "request_path = \"/v1/sys/health?standbyok=true&sealedcode=200\"",

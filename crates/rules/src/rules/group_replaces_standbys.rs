@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Bars,
     summary: "A scaling group replaces every standby.",
     explanation: "It judges its machines by a health check to which a standby responds with 429.",
     example: "health_check_type = \"ELB\"\npath = \"/v1/sys/health\"",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "This image does not start with the rights that it gets.",
     explanation: "`hashicorp/vault:2.0.1` needs IPC_LOCK, and 2.0.0 needs `SKIP_SETCAP`. This is from bug \
                   reports, and was not tried.",

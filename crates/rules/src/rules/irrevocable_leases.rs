@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The server has given up revoking some leases.",
     explanation: "Their credentials may still work in the database or the cloud.",
     example: "vault_expire_num_irrevocable_leases 3",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The key of the seal exists in one region, and no backup opens without it.",
     explanation: "Copies of the backups in another region do not help then.",
     example: "resource \"aws_kms_key\" \"unseal\" { multi_region = false }",

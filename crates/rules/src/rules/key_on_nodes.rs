@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Caution,
     summary: "The keys that unseal are kept with the nodes, and no backup opens without them.",
     explanation: "Whatever destroys the cluster then makes its backups useless too.",
     example: "vault operator init > /opt/vault/init.json",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The key of the seal is not protected from deletion, and nothing opens without it.",
     explanation: "Recovery keys cannot replace it, for the store or for a backup.",
     example: "resource \"aws_kms_key\" \"unseal\" { deletion_window_in_days = 7 }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A workload gets dynamic credentials that nothing renews.",
     explanation: "Its Agent runs only before the pod starts.",
     example: "vault.hashicorp.com/agent-pre-populate-only: \"true\"",

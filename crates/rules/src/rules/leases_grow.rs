@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Leases pile up.",
     explanation: "Each new leader has to load them all, and the server warns from 256,000 on.",
     example: "vault write pki/roles/web generate_lease=true",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Bars,
     summary: "The liveness probe restarts sealed or uninitialised servers.",
     explanation: "Each restart discards the key shares that were entered so far.",
     example: "livenessProbe: { httpGet: { path: \"/v1/sys/health?standbyok=true\" } }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Caution,
     summary: "The liveness probe restarts standbys while no server leads.",
     explanation: "Since Vault 1.19 they respond with 474 then, whatever `standbyok` says.",
     example: "path: /v1/sys/health?standbyok=true&sealedcode=204",

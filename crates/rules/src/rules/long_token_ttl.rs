@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A role issues tokens that last a week or longer.",
     explanation: "Each login leaves a lease for that long, and each new leader has to load them all.",
     example: "vault write auth/approle/role/shop token_ttl=768h",

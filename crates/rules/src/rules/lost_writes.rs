@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "A drill lost writes that the cluster had acknowledged.",
     explanation: "After each drill, every acknowledged write is read back.",
     example: "synchronous_commit = off",

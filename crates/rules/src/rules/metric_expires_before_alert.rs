@@ -5,6 +5,7 @@ use vaultquake_model::Product;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The alert for a sealed node waits longer than its metric is kept.",
     explanation: "A Vault that starts sealed reports that only once.",
     example: "prometheus_retention_time = \"30s\"\nfor: 1m",

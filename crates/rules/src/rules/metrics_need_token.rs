@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The alert for a sealed node cannot fire, because scrapes need a token.",
     explanation: "A sealed node cannot check the token, so it delivers no metric at all.",
     example: "expr: vault_core_unsealed == 0",

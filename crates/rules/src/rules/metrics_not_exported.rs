@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Prometheus gets no metrics from a server.",
     explanation: "Alerts that compare a metric with a value then never fire.",
     example: "telemetry { prometheus_retention_time = 0 }",

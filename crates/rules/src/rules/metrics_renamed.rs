@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "An alert does not find its gauges, because they have other names.",
     explanation: "`metrics_prefix` changes their beginning, and a second sink adds the host's name.",
     example: "telemetry { statsd_address = \"localhost:8125\" }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Something that the server needs is missing.",
     explanation: "That can be the storage, a listener, a certificate, an audit file, or the node of a \
                   `retry_join`.",

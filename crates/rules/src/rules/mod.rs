@@ -6,7 +6,7 @@ use crate::context::{Check, Context, Input, Rule};
 use crate::details::*;
 use crate::facts::*;
 use crate::running::{Record, api_location};
-use crate::{Code, Event, Finding, Harm, Located, SourceLocation};
+use crate::{Code, Event, Finding, Harm, Located, OnUpgrade, SourceLocation};
 use vaultquake_model::{Span, counted, thousands};
 
 macro_rules! registry {

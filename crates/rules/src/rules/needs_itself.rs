@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::BarsWayBack,
     summary: "The servers need a Secret that is filled from their own cluster.",
     explanation: "Once that Secret is lost or has expired, they cannot start, and so nothing can fill it \
                   again.",

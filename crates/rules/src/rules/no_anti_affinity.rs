@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Too many servers may share a machine, or do.",
     explanation: "The loss of that machine then costs the quorum.",
     example: "affinity: \"\"",

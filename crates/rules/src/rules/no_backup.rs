@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::HandledBySteps,
     summary: "The store has no backup, so what is deleted or damaged in it is lost for good.",
     explanation: "Replicas are no backup, because they repeat every deletion.",
     example: "backup_every: never",

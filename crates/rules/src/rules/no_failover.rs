@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "No node took over.",
     explanation: "Either a drill ended without a leader, or the running cluster had none.",
     example: "has_leader: false",

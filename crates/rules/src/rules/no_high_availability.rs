@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "The storage elects no leader.",
     explanation: "With `file`, `inmem`, or PostgreSQL without `ha_enabled`, no server can take over, and \
                   several overwrite each other.",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Caution,
     summary: "A service, a route or Raft's address leads to no listener.",
     explanation: "The listener is on loopback or on another port, or the service does not exist.",
     example: "listener \"tcp\" { address = \"127.0.0.1:8200\" }",

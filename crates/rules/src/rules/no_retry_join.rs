@@ -5,6 +5,7 @@ use crate::running::CONFIGURATION;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::HandledBySteps,
     summary: "There is no `retry_join`, so a person has to join a node that replaces another.",
     explanation: "A node with an empty store does not know its peers.",
     example: "storage \"raft\" { path = \"/opt/vault/data\" }",

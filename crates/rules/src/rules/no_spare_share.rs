@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Every key share is needed, so none may be lost.",
     explanation: "With auto-unseal these are recovery keys, whose loss only prevents a new root token.",
     example: "vault operator init -key-shares=1 -key-threshold=1",

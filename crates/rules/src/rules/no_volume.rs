@@ -5,6 +5,7 @@ use crate::running::CONFIGURATION;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Bars,
     summary: "The store is on nothing that outlasts a restart.",
     explanation: "It is in memory, in a temporary folder, or in a container without a volume.",
     example: "storage \"raft\" { path = \"/dev/shm/raft\" }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "The cluster's address leads to a sealed node.",
     explanation: "Several new connections are opened to see where they arrive.",
     example: "routing: { leader: 4, standby: 4, sealed: 4 }",

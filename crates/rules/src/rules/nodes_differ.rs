@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Caution,
     summary: "The nodes differ in their version or in an option that matters.",
     explanation: "The cluster then behaves differently after a failover.",
     example: "a.hcl: performance_multiplier = 1\nb.hcl: performance_multiplier = 5",

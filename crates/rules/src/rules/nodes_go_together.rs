@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
+    on_upgrade: OnUpgrade::Bars,
     summary: "One change takes half of the machines or more away at once.",
     explanation: "Terraform and scaling groups know nothing of Raft. This follows the providers' sources, \
                   and was tried on no cloud.",

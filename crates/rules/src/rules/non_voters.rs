@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "A member does not vote.",
     explanation: "It cannot take over, and does not count for the quorum.",
     example: "{ id: d, votes: false }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Unnoticed,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The ServiceMonitor selects only the leader's service. A server that is sealed or stands by is \
               no target, so neither `vault_core_unsealed == 0` nor `up == 0` fires for it.",
     explanation: "That is what the official charts do with `ha`.",

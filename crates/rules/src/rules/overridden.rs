@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Two files give one option different values.",
     explanation: "The server reads the files of a folder in the order of the file system, so nodes can \
                   differ.",

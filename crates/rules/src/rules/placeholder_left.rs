@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "The variable for a placeholder is unset.",
     explanation: "The charts' start command then leaves the placeholder in the configuration.",
     example: "address = \"TRANSIT_ADDR\"",

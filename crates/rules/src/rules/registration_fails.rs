@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "`service_registration` lacks leader election, the pod's name or a token.",
     explanation: "The server needs all three to label its pod.",
     example: "automountServiceAccountToken: false",

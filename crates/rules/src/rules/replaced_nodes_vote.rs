@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Machines that a group has replaced stay voters.",
     explanation: "Each raises the quorum, until the living nodes no longer reach it.",
     example: "instance_refresh { strategy = \"Rolling\" }",

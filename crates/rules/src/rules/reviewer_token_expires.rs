@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Kubernetes auth stores a `token_reviewer_jwt` that expires or ends with its pod. From then on \
               no pod can log in.",
     explanation: "It works on the day of the setup, and fails later.",

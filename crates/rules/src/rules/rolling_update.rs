@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::BarsAlways,
     summary: "A rollout replaces a pod before the previous one may vote.",
     explanation: "Kubernetes waits for readiness, and knows nothing of Raft or of the leader.",
     example: "updateStrategyType: RollingUpdate",

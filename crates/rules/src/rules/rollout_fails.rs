@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Rolling the new files out harms the cluster.",
     explanation: "With `--against`, a drill gives them to one node after the other, under load.",
     example: "node_id = \"renamed\"",

@@ -5,6 +5,7 @@ use vaultquake_model::LogRotation;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "`copytruncate` loses the audit entries that are written between the copy and the truncation.",
     explanation: "Their requests were served, and are in no log.",
     example: "copytruncate",

@@ -5,6 +5,7 @@ use vaultquake_model::LogRotation;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A log rotation restarts or stops the servers.",
     explanation: "It runs at about the same time on every node.",
     example: "postrotate\n  systemctl restart vault",

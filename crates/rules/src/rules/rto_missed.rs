@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::BreaksPromise,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A restore takes longer than you promise.",
     explanation: "The time is measured with your snapshot, once the machines are there.",
     example: "rto: 10s",

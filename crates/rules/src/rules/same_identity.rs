@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Several nodes have the same `node_id` or cluster address.",
     explanation: "Raft knows its members by these, so only one of the nodes can be a member.",
     example: "node_id = \"vault\"   # on every node",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Bars,
     summary: "The token of the transit seal ends.",
     explanation: "Running nodes do not notice, but none can start afterwards.",
     example: "vault token create -policy=unseal",

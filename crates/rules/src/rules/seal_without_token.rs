@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Neither the seal's stanza nor the unit gives the server a token for its transit seal, so it \
               cannot start.",
     explanation: "An `EnvironmentFile` is no shell script, and systemd drops a line that begins with \

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "The nodes have different seals, so not all of them can be unsealed.",
     explanation: "All nodes share one root key, which one seal protects.",
     example: "a.hcl: seal \"awskms\" {}\nb.hcl: seal \"transit\" {}",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A client's secret id expires within a day.",
     explanation: "It keeps working while it renews its token, and is locked out at its next login.",
     example: "secret_id_ttl=1h",

@@ -5,6 +5,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A client's secret id works only once.",
     explanation: "An outage that outlasts its token needs a second login, and so does a restart.",
     example: "secret_id_num_uses=1",

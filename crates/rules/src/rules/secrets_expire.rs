@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "`delete_version_after` also deletes the newest version, so a secret that nobody rewrites \
               disappears.",
     explanation: "It is often taken for a way to tidy old versions.",

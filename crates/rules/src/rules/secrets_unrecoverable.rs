@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "One request can destroy a secret or a key for good.",
     explanation: "Only a restore of the whole cluster brings it back.",
     example: "vault write kv/config max_versions=1",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "A server that crashes stays down until a person starts it, because nothing restarts it.",
     explanation: "The cluster goes on with less reserve, and the next loss can stop it.",
     example: "Restart=no",

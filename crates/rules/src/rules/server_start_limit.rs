@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "systemd gives up on a server whose KMS or storage is away.",
     explanation: "Such a server exits at once, and a few quick starts reach the limit of its unit.",
     example: "StartLimitIntervalSec=60\nStartLimitBurst=3",

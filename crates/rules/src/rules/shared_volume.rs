@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "All pods share one data folder.",
     explanation: "Each node of Raft needs a store of its own.",
     example: "volumes: [{ name: data, persistentVolumeClaim: { claimName: vault } }]",

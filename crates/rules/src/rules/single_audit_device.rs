@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "One failure blocks all audit devices.",
     explanation: "The server serves no request that it cannot log. A device that writes to standard output \
                   is exempt.",

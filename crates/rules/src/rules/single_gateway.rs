@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The only NAT gateway is in one zone. While that is down, no server behind it reaches the KMS \
               to unseal.",
     explanation: "Nodes that are unsealed keep running, but none can restart.",

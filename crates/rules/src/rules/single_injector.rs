@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "There is one injector.",
     explanation: "This is how `assess` names `injector-not-redundant` where pods cannot get their secrets \
                   while it is away.",

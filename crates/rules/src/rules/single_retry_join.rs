@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::HandledBySteps,
     summary: "`retry_join` names only one other node, so a node with an empty disk cannot join while that \
               one is away.",
     explanation: "The address of a balancer or a service is enough, because it leads to every node.",

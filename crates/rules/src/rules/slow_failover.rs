@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "A failover takes longer than promised, or than it needs to.",
     explanation: "`performance_multiplier` scales the time until a lost leader is noticed, and a balancer \
                   adds the time of its checks.",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Caution,
     summary: "Only the leader becomes ready.",
     explanation: "Rollouts and drains then wait for ever.",
     example: "readinessProbe: { httpGet: { path: /v1/sys/health } }",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Nothing creates Vault's Raft folder inside the volume.",
     explanation: "Vault does not start on a new, empty volume then.",
     example: "path = \"/vault/data/raft\"   # the volume is at /vault/data",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Bars,
     summary: "The file is no valid HCL or JSON.",
     explanation: "The server stops at the first error, before it reads any option.",
     example: "log_level = info",

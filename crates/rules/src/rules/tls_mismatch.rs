@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
+    on_upgrade: OnUpgrade::Caution,
     summary: "A balancer, probe, injector or job uses the wrong scheme.",
     explanation: "A listener takes either TLS or plain text, and refuses the other.",
     example: "proxy_pass http://vault;   # the listener has TLS",

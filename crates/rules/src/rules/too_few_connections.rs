@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The servers may open more connections than PostgreSQL allows.",
     explanation: "Each server opens up to `max_parallel`, which is 128 by default.",
     example: "max_connections = 100",

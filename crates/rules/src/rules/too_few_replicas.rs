@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::Rehearsed,
     summary: "There is one server, or Raft has only two voters.",
     explanation: "The loss of one node then stops the cluster.",
     example: "replicas: 2",

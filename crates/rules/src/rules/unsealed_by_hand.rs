@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::NeedsPerson,
+    on_upgrade: OnUpgrade::HandledBySteps,
     summary: "No seal, sidecar or job unseals the servers.",
     explanation: "After a restart of all nodes, nothing works until enough holders of key shares are there.",
     example: "Seal Type    shamir",

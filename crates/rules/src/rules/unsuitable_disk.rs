@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The store is on a local SSD, a spinning disk or a network file system.",
     explanation: "Raft needs a disk that lasts, syncs quickly and fails apart from those of the other nodes.",
     example: "volume_type = \"st1\"",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Bars,
     summary: "An option belongs to the other product or to a later version.",
     explanation: "The server ignores most of these, and refuses a few.",
     example: "disable_mlock = false   # on OpenBao",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "No drill reaches a line that has changed.",
     explanation: "With `--against`, equal results say nothing about such a line.",
     example: "- instance_type = \"m6i.large\"\n+ instance_type = \"m7i.large\"",

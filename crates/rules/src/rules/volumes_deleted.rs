@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LessReserve,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "Deleting an object of Kubernetes deletes the volumes of the store.",
     explanation: "That object can be the StatefulSet, by its retention policy, or the namespace, by the \
                   storage class.",

@@ -4,6 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
+    on_upgrade: OnUpgrade::Unrelated,
     summary: "The loss of one zone stops the cluster.",
     explanation: "Raft needs a majority of its voters, and any other storage one server.",
     example: "nodes: 3\nzones: 2",

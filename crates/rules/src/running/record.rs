@@ -5,8 +5,8 @@
 
 use super::history::History;
 use super::options::Options;
-use crate::SourceLocation;
-use jiff::Timestamp;
+use crate::{Harm, SourceLocation};
+use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_input::{InputError, line_and_message};
@@ -131,6 +131,28 @@ pub struct Certificate {
     pub of: String,
     pub issued: Timestamp,
     pub expires: Timestamp,
+}
+
+impl Certificate {
+    const SOON: SignedDuration = SignedDuration::from_hours(30 * 24);
+    /// No person renews a certificate this often.
+    const SHORT_LIFE: SignedDuration = SignedDuration::from_hours(7 * 24);
+
+    /// A sentence and the harm, if it is about to end. Programs renew a short-lived certificate after two
+    /// thirds of its life, so until then it shows no neglect.
+    pub fn ending(&self, now: Timestamp) -> Option<(String, Harm)> {
+        let Self { of, issued, expires } = self;
+        let left = expires.duration_since(now);
+        let life = expires.duration_since(*issued);
+        let is_overdue = left < life / 4;
+        // Nobody has missed a CA that expired days ago.
+        let harm = if is_overdue && left > -Self::SHORT_LIFE { Harm::NeedsPerson } else { Harm::LessReserve };
+        let owner = if of.contains(':') { "listener" } else { "issuing CA" };
+        let verb = if left.is_negative() { "expired" } else { "expires" };
+        let what =
+            format!("The certificate of the {owner} at {of} {verb} on {}.", expires.strftime("%Y-%m-%d"));
+        if left < Self::SOON && (is_overdue || life > Self::SHORT_LIFE) { Some((what, harm)) } else { None }
+    }
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
