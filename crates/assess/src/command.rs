@@ -69,6 +69,8 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         Some(inputs::read(&options.against, options.env.as_deref(), &[]))
     };
     let mut old = old.transpose().map_err(|error| usage(format!("--against: {error}")))?.map(|(old, _)| old);
+    let refused = old.as_ref().and_then(|old| vaultquake_intake::refused_change(old, &deployment));
+    deployment.findings.extend(refused);
     let capacity = Capacity::of_this_machine(options.within.0, &options.out, storage(&deployment).is_raft());
     let sizes = record.as_ref().map(|record| trials(&record.size, &capacity)).unwrap_or_default();
     let setting = DrillSetting {

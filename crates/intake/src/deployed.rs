@@ -3,10 +3,12 @@
 use crate::lists::push_new;
 use crate::server::{Node, ServerText};
 use crate::{
-    Facts, FileRole, Finding, Operations, ServerHost, Source, SourceLocation, TakenFile, UnreadFile,
+    Facts, FileRole, Finding, Located, Operations, ServerHost, ServerImage, Source, SourceLocation,
+    TakenFile, UnreadFile,
 };
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use vaultquake_model::platform::Platform;
 
 #[derive(Clone)]
 pub struct Deployed {
@@ -20,6 +22,11 @@ pub struct Deployed {
     /// deploys a server.
     pub is_example: bool,
     pub is_on_kubernetes: bool,
+    /// `None` for machines with systemd.
+    pub platform: Option<Platform>,
+    pub images: Vec<ServerImage>,
+    /// The fields that its platform does not change in place.
+    pub immutable_fields: BTreeMap<crate::ImmutableField, Located<String>>,
     /// The storage, the seal and `configuration` follow from `configurations` if they are left unknown.
     pub facts: Facts,
     /// The texts of each node that has its own, in the order in which it reads them. Empty if none was found.
@@ -55,6 +62,9 @@ impl Deployed {
             environment: None,
             is_example: false,
             is_on_kubernetes: false,
+            platform: None,
+            images: Vec::new(),
+            immutable_fields: BTreeMap::new(),
             facts: Facts::default(),
             configurations: Vec::new(),
             hosts: Vec::new(),

@@ -9,6 +9,7 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use vaultquake_model::platform::Platform;
 use vaultquake_model::{FileDifference, ServerConfig, Span, UpgradeMethod};
 
 #[derive(Clone)]
@@ -23,6 +24,15 @@ pub struct Deployment {
     /// Whether it is the example or the test of a module or a role.
     pub is_example: bool,
     pub is_on_kubernetes: bool,
+    pub platform: Platform,
+    /// One for each service or workload with servers.
+    pub images: Vec<crate::ServerImage>,
+    /// The fields that its platform does not change in place.
+    pub immutable_fields: BTreeMap<crate::ImmutableField, Located<String>>,
+    /// Only [`crate::survey_upgraded`] looks for them.
+    pub upgrade_hazards: Vec<crate::UpgradeHazard>,
+    /// What its deployer installs, whatever a statement or a record says.
+    pub version_in_files: crate::Fact<String>,
     /// Every file that was taken, with what it was taken for.
     pub files: Vec<TakenFile>,
     /// Files that belong to it and could not be used.
@@ -53,6 +63,11 @@ impl Deployment {
             Some(_) if self.facts.node_count() >= 3 => UpgradeMethod::Replacement,
             _ => UpgradeMethod::InPlace,
         })
+    }
+
+    pub fn is_enterprise(&self) -> bool {
+        let versions = [&self.facts.version, &self.version_in_files];
+        versions.iter().filter_map(|version| version.value()).any(|version| version.contains("+ent"))
     }
 
     /// Whether a supervisor starts a client again that has exited.

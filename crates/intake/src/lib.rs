@@ -22,6 +22,7 @@ mod file_role;
 mod fix;
 mod from_cluster;
 mod go_template;
+mod image;
 mod kubernetes;
 mod lists;
 mod location;
@@ -41,22 +42,27 @@ mod template;
 mod terraform;
 mod traefik;
 mod tree;
+mod upgrade;
 mod upkeep;
 mod yaml_tree;
 
 pub use deployment::*;
 pub use file_role::FileRole;
 pub use fix::{Edit, Fix, FixKind, Patch, fixes, patch, patch_root};
+pub use image::ServerImage;
 pub use operation_notes::OperationNotes;
 pub use rules::difference_at;
 pub use server_host::{ServerHost, ServerProcess};
 pub use source::Source;
 pub use stated::{PromisesFile, is_promises_file, promises_schema, read_promises};
-pub use survey::{IntakeError, Survey, describe, names_files, survey, survey_with};
+pub use survey::{IntakeError, Survey, describe, names_files, survey, survey_upgraded, survey_with};
 use tree::Tree;
+pub use upgrade::{
+    HazardScope, ImmutableField, UpgradeHazard, edits_of_version, refused_change, version_lines,
+};
 pub use upkeep::{Rotation, Upkeep};
 pub use vaultquake_configcheck::location::{Located, SourceLocation};
 pub use vaultquake_configcheck::{Code, Event, Finding, Harm};
 pub use vaultquake_rules::details::{Role, RotationEffect};
 pub use vaultquake_rules::facts::*;
-pub use vaultquake_rules::running;
+pub use vaultquake_rules::{OnUpgrade, rule, running};

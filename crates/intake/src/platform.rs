@@ -67,3 +67,17 @@ pub fn of_arguments(meanings: &[Meaning], arguments: &Value, paths: &str) -> Vec
         .flat_map(|path| arguments.all(path).into_iter().map(move |value| read(path, value)))
         .collect()
 }
+
+/// `None` for a name with a part that could not be evaluated, because a command must not guess.
+pub fn literal_name(name: &str) -> Option<String> {
+    let is_of_name = |letter: char| letter.is_ascii_alphanumeric() || "._-:/@".contains(letter);
+    let is_literal =
+        name.starts_with(|first: char| first.is_ascii_alphanumeric()) && name.chars().all(is_of_name);
+    if is_literal { Some(name.to_owned()) } else { None }
+}
+
+/// The arguments of `helm upgrade` for a chart in a classic repository. A URL with `@` may have a password.
+pub fn chart_in_repository(chart: &str, repository: Option<&str>) -> Option<(String, String)> {
+    let url = repository.filter(|url| url.starts_with("http") && !url.contains('@'))?;
+    literal_name(chart).zip(literal_name(url))
+}

@@ -71,6 +71,7 @@ pub use rehearsal::inventory::*;
 pub use rehearsal::kms_tunnel::*;
 pub use rehearsal::observations::*;
 pub use rehearsal::plan::*;
+pub use rehearsal::platform;
 pub use rehearsal::report::*;
 pub use rehearsal::restore::*;
 pub use rehearsal::storage_migration::*;

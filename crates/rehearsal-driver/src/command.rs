@@ -3,7 +3,7 @@
 use super::restore::{self, plan_drill, report_broken};
 use super::sandbox_launcher::{CheckedSnapshot, install};
 use super::storage_migration;
-use super::upgrade_setup::{Upgrade, planned};
+use super::upgrade_setup::{Upgrade, planned, planned_cluster, with_nodes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use vaultquake_cluster::machine::process_clock;
@@ -13,11 +13,11 @@ use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::load_scenarios::LoadedScenario;
 use vaultquake_driver::options::{Days, RehearsalMode, RehearseOptions, SnapshotOptions, command_line};
-use vaultquake_model::{Acceptance, AcceptedEnding};
+use vaultquake_model::{Acceptance, AcceptedEnding, PlannedCluster};
 use vaultquake_rehearsal::calendar::listener_files;
 use vaultquake_rehearsal::old_store::OldStore;
 use vaultquake_rehearsal::preflight::{self, SAVE};
-use vaultquake_rehearsal::sandbox::{LookAhead, Rehearsal, RunPlan, Task};
+use vaultquake_rehearsal::sandbox::{Installed, LookAhead, Rehearsal, RunPlan, Task};
 use vaultquake_scenario::describe_config;
 use vaultquake_twin::{Sources, Twin, TwinFlags};
 
@@ -98,7 +98,7 @@ impl<'o> Inputs<'o> {
     fn restore(self) -> Result<Exit, CommandError> {
         let options = self.options;
         let files = self.snapshot_files()?;
-        let drill = plan_drill(options, &files, self.sources.rto_and_rpo(), &self.audit_logs)?;
+        let mut drill = plan_drill(options, &files, self.sources.rto_and_rpo(), &self.audit_logs)?;
         if drill.backups.contents().is_none() {
             let server = self.sources.describe(None, None)?.spec.server.or(options.from.clone());
             return report_broken(options, &server.unwrap_or_default(), &drill, self.seed);
@@ -106,7 +106,23 @@ impl<'o> Inputs<'o> {
         let newest = SnapshotOptions { snapshot: drill.backups.newest.path.clone(), ..files };
         let mut planned = self.plan(&newest, None)?;
         planned.run.scenario.name = restore::NAME.to_owned();
+        drill.cluster = self.cluster_of_runbook(&planned.run.from);
         planned.run_in_sandbox(&options.out, Task::Restore(Box::new(drill)))
+    }
+
+    /// The drill needs none of the team's surroundings. If no twin has them, the runbook has variables instead.
+    fn cluster_of_runbook(&self, server: &Installed) -> PlannedCluster {
+        let cluster = planned_cluster(&self.sources);
+        let placed = || {
+            let twin = Arc::new(self.sources.describe(None, None).ok()?.with_all_voters_alive());
+            let mut scenario = planned(server, server, None, &twin).ok()?.scenario;
+            twin.place(&mut scenario, true, &server.server);
+            Some(scenario)
+        };
+        match placed() {
+            Some(scenario) => with_nodes(cluster, &self.sources, &scenario),
+            None => cluster,
+        }
     }
 
     fn migrate(self) -> Result<Exit, CommandError> {

@@ -12,6 +12,7 @@ mod accepted_differences;
 mod blueprint;
 mod calendar;
 mod command;
+mod file_obstacles;
 mod obstacles;
 mod ready;
 mod restore;

@@ -14,9 +14,9 @@ pub(super) fn obstacle(name: impl Into<String>, verdict: Verdict, what: String, 
     (name.into(), CopyFinding { verdict, what, advice: advice.to_owned() })
 }
 
-/// `version` is the one that the rehearsal began with.
-pub(super) fn obstacles(record: &Record, version: &str) -> Vec<Obstacle> {
-    let mut found: Vec<_> = record.members.iter().filter_map(|member| of_member(member, version)).collect();
+/// `versions` are those that a node may run. The first is the one that the rehearsal began with.
+pub(super) fn obstacles(record: &Record, versions: &[&str]) -> Vec<Obstacle> {
+    let mut found: Vec<_> = record.members.iter().filter_map(|member| of_member(member, versions)).collect();
     if record.has_leader == Some(false) {
         found.push(obstacle("leader", Fail, "The cluster has no leader.".into(), "Let it serve first."));
     }
@@ -52,17 +52,6 @@ pub(super) fn downgrade(from: &Server, to: &Server) -> Option<Obstacle> {
     }
 }
 
-/// `platform` is a noun phrase, such as `a Nomad job`.
-pub(super) fn lacking_commands(platform: &str) -> Obstacle {
-    obstacle(
-        "platform",
-        Inconclusive,
-        format!("The servers are deployed as {platform}, for which the plan has no commands."),
-        "Write your own steps, which restart one standby at a time and the leader last. Try them on a test \
-         cluster, and then accept this.",
-    )
-}
-
 /// Rewritten files always get the option, so their servers cannot show that it is missing.
 pub(super) fn lacking_mlock(config: &ServerConfig, from: &Server, to: &Server) -> Option<Obstacle> {
     const OPTION: &str = "disable_mlock";
@@ -86,8 +75,9 @@ pub(super) fn is_other_version(one: &str, other: &str) -> bool {
     numbers(one) != numbers(other)
 }
 
-fn of_member(Member { id, votes, is_alive, version }: &Member, rehearsed: &str) -> Option<Obstacle> {
-    let other = version.as_ref().filter(|version| is_other_version(version, rehearsed));
+fn of_member(Member { id, votes, is_alive, version }: &Member, versions: &[&str]) -> Option<Obstacle> {
+    let other =
+        version.as_ref().filter(|version| versions.iter().all(|known| is_other_version(version, known)));
     let (kind, verdict, what, advice) = match (is_alive, other) {
         _ if !votes => (
             "non-voter",
@@ -113,7 +103,7 @@ fn of_member(Member { id, votes, is_alive, version }: &Member, rehearsed: &str) 
         (_, Some(other)) => (
             "version of",
             Fail,
-            format!("runs {other}, not {rehearsed}"),
+            format!("runs {other}, not {}", versions[0]),
             "Give all nodes one version first, and rehearse from that one.".into(),
         ),
         _ => return None,
@@ -142,7 +132,7 @@ mod tests {
         let found = |edit: fn(&mut Record)| {
             let mut record = sound.clone();
             edit(&mut record);
-            obstacles(&record, sound.version.as_ref().unwrap())
+            obstacles(&record, &[sound.version.as_ref().unwrap()])
                 .into_iter()
                 .map(|it| it.1.what)
                 .collect::<String>()

@@ -1,5 +1,5 @@
-//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin. It
-//! sends only GET.
+//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin or to go
+//! on. It sends only GET.
 
 use super::obstacles::{Obstacle, is_other_version, obstacle, obstacles};
 use serde_json::{Value, json};
@@ -15,15 +15,17 @@ use vaultquake_driver::frontend::{outln, print_json, wants_colour};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::runtime::runtime;
 use vaultquake_driver::write_reports::REHEARSAL_JSON;
-use vaultquake_intake::running::Record;
+use vaultquake_intake::running::{Member, Record};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::error::{Context, Result};
+use vaultquake_model::platform::Platform;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     Acceptance, PlannedCluster, PlannedNode, RehearsalReport, ResourceKind, Seen, UpgradeMethod, UpgradePlan,
-    UpgradeReport, bail,
+    UpgradeReport, bail, enterprise_edition,
 };
 use vaultquake_rehearsal::plan::write_instructions;
+use vaultquake_rehearsal::verdict::forget_record;
 use vaultquake_report as report;
 use vaultquake_report::document::{self, ParagraphKind::Normal, banner, group, list};
 
@@ -35,6 +37,8 @@ struct Today {
     cluster_id: Value,
     /// The response of `sys/leader`.
     leader: Value,
+    /// The servers of Raft by their ids, as autopilot sees them.
+    servers: Value,
     /// The tables of secrets engines and of auth methods; `Null` if the token may not read it.
     mount_tables: [Value; 2],
 }
@@ -42,10 +46,19 @@ struct Today {
 pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, CommandError> {
     let (mut sheet, mut plan) = read(folder).context("--ready").map_err(usage)?;
     let today = runtime().map_err(CommandError::setup)?.block_on(read_cluster())?;
+    let versions = [&*sheet.copy.from.version, &*sheet.copy.to.version];
     let mut found = differences(&sheet.copy, &plan, &today);
-    found.extend(obstacles(&today.record, &sheet.copy.from.version));
+    found.extend(obstacles(&today.record, &versions));
     found.extend(name_leader(&mut plan.cluster, &today));
+    found.extend(mark_upgraded(&mut plan.cluster, &today, &sheet.copy.to.version));
+    found.extend(of_earlier_release(&plan.cluster));
     found.retain(|(name, _)| !accepted.iter().any(|entry| entry.what.names_obstacle(name)));
+    let certificates = today.record.certificates.iter();
+    for (what, _) in certificates.filter_map(|certificate| certificate.ending(today.record.collected_at)) {
+        plan.cluster.cautions.retain(|caution| !caution.starts_with(&what));
+        plan.cluster.cautions.push(what.clone());
+        found.push(obstacle("", Pass, what, "Renew it soon, because any node may lead after the upgrade."));
+    }
     let leader = today.record.nodes.first().map(|report| &report.node);
     if sheet.copy.verdict != Pass {
         found.insert(
@@ -75,20 +88,95 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
     let findings = found.iter().map(
         |(name, it)| json!({ "name": name, "verdict": it.verdict, "what": it.what, "advice": it.advice }),
     );
-    print_json(&json!({ "verdict": verdict, "leader": leader, "findings": Vec::from_iter(findings) }));
+    let mut remaining = Vec::new();
     if verdict == Pass {
         write_instructions(&mut plan, &sheet.copy);
-        sheet.plan = Some(plan);
-        for (ending, page) in
-            [("md", report::rehearsal_markdown(&sheet)), ("html", report::rehearsal_html(&sheet))]
-        {
-            RunFolder::at(folder)
-                .write_whole(&format!("{PAGE}.{ending}"), page.as_bytes())
-                .map_err(CommandError::setup)?;
-        }
-        outln!("the steps for today's leader: {}.html", folder.join(PAGE).display());
+        remaining.extend(plan.instructions.steps.iter().map(|step| step.title.clone()));
     }
-    Ok(verdict.into())
+    let findings: Vec<_> = findings.collect();
+    print_json(&json!({ "verdict": verdict, "leader": leader, "findings": findings, "steps": remaining }));
+    if verdict != Pass {
+        return Ok(verdict.into());
+    }
+    if !upgraded(&today.record, &sheet.copy.to.version).is_empty() {
+        outln!("The upgrade has begun. These steps remain:");
+        for (number, title) in (1..).zip(&remaining) {
+            outln!("  {number}. {title}");
+        }
+    }
+    sheet.plan = Some(plan);
+    for (ending, page) in
+        [("md", report::rehearsal_markdown(&sheet)), ("html", report::rehearsal_html(&sheet))]
+    {
+        RunFolder::at(folder)
+            .write_whole(&format!("{PAGE}.{ending}"), page.as_bytes())
+            .map_err(CommandError::setup)?;
+    }
+    outln!("the steps for today's leader: {}.html", folder.join(PAGE).display());
+    Ok(Exit::Pass)
+}
+
+/// The ids of the members that have the new version.
+fn upgraded<'r>(record: &'r Record, new: &str) -> Vec<&'r str> {
+    let is_new =
+        |member: &&Member| member.version.as_ref().is_some_and(|version| !is_other_version(version, new));
+    record.members.iter().filter(is_new).map(|member| &*member.id).collect()
+}
+
+/// Steps for a node that is upgraded would restart it for nothing, and a snapshot may be the new version's.
+fn mark_upgraded(cluster: &mut PlannedCluster, today: &Today, new: &str) -> Option<Obstacle> {
+    let upgraded = upgraded(&today.record, new);
+    if cluster.method == UpgradeMethod::Replacement {
+        mark_replaced(cluster, today, &upgraded);
+        return None;
+    }
+    let mut unknown = None;
+    for id in upgraded {
+        let address = today.servers[id]["address"].as_str().and_then(Address::parse);
+        let of_raft = address.map(|address| PlannedNode::placeholder(address.host));
+        let is_its = |node: &&mut PlannedNode| {
+            node.name() == id
+                || of_raft.as_ref().is_some_and(|of_raft| {
+                    of_raft.host == node.host || of_raft.pod().is_some() && of_raft.pod() == node.pod()
+                })
+        };
+        match cluster.nodes.iter_mut().find(is_its) {
+            Some(node) => node.is_upgraded = true,
+            None => unknown = Some(id),
+        }
+    }
+    let what =
+        format!("The steps know the upgraded node `{}` neither by its id nor by its address.", unknown?);
+    Some(obstacle(
+        "name of a node",
+        Inconclusive,
+        what,
+        "Go on with the page of the rehearsal, and skip its step.",
+    ))
+}
+
+/// Each new machine has replaced one old machine, and the leader is the last.
+fn mark_replaced(cluster: &mut PlannedCluster, today: &Today, upgraded: &[&str]) {
+    let leader = cluster.leader;
+    let is_member = |node: &PlannedNode| today.record.members.iter().any(|member| member.id == node.name());
+    let mut nodes: Vec<_> = cluster.nodes.iter_mut().enumerate().collect();
+    nodes.sort_by_key(|(index, node)| (is_member(node), *index == leader));
+    for (_, node) in nodes.into_iter().take(upgraded.len()) {
+        node.is_upgraded = true;
+    }
+}
+
+/// Such a plan does not say on which platform it is, and was not compared with the rules.
+fn of_earlier_release(cluster: &PlannedCluster) -> Option<Obstacle> {
+    if cluster.platform.is_some() {
+        return None;
+    }
+    let what = "This plan was made before Vaultquake read platforms.".to_owned();
+    Some(if cluster.method == UpgradeMethod::InPlace {
+        obstacle("", Pass, what, "Its steps are for machines with systemd. For containers, rehearse again.")
+    } else {
+        obstacle("platform", Inconclusive, what, "Rehearse again, because it may have missed a risk.")
+    })
 }
 
 /// Steps that take another node for the leader would stop the real one first.
@@ -110,6 +198,10 @@ fn name_leader(cluster: &mut PlannedCluster, today: &Today) -> Option<Obstacle> 
         return None;
     }
     let planned = cluster.nodes.get(cluster.leader)?;
+    if matches!(cluster.platform, Some(Platform::ScalingGroup(_))) {
+        // Its steps look the leader up themselves.
+        return None;
+    }
     Some(if planned.name() == PlannedNode::unnamed(cluster.leader + 1).name() {
         obstacle("", Pass, format!("In the steps, {} is today's leader `{leader}`.", planned.host), "")
     } else {
@@ -129,6 +221,7 @@ fn read(folder: &Path) -> Result<(RehearsalReport, UpgradePlan)> {
     let mut sheet = read().explain(|error| {
         format!("{}: {error}; name the folder that `rehearse --to` has written", path.display())
     })?;
+    forget_record(&mut sheet);
     match sheet.plan.take() {
         Some(plan) if !sheet.copy.paths_hidden => Ok((sheet, plan)),
         _ => bail!(
@@ -155,7 +248,14 @@ async fn read_cluster() -> Result<Today, CommandError> {
     };
     let mount_tables = [read("sys/mounts", "data").await, read("sys/auth", "data").await];
     let leader = client.get("sys/leader").await.map(|response| response.body).unwrap_or_default();
-    Ok(Today { record, leader, cluster_id: read("sys/seal-status", "cluster_id").await, mount_tables })
+    let servers = read("sys/storage/raft/autopilot/state", "data").await["servers"].take();
+    Ok(Today {
+        record,
+        leader,
+        servers,
+        cluster_id: read("sys/seal-status", "cluster_id").await,
+        mount_tables,
+    })
 }
 
 /// Every cluster has these, and no inventory lists them.
@@ -178,14 +278,21 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     };
     match &record.version {
         None => found.push(unread("version")),
-        Some(version) if is_other_version(version, &sheet.from.version) => {
+        Some(version)
+            if [&sheet.from, &sheet.to].iter().all(|side| is_other_version(version, &side.version)) =>
+        {
             found.push(differs(
                 "version",
                 format!("It runs {version}, and {} was rehearsed.", sheet.from.version),
             ));
         }
+        Some(version) if enterprise_edition(version).is_some() && !plan.cluster.is_enterprise => {
+            found.push(differs("edition", "It runs Vault Enterprise, which needs steps of its own.".into()));
+        }
         Some(_) => {}
     }
+    let has_begun = !upgraded(record, &sheet.to.version).is_empty();
+    let has_new_ids = has_begun && plan.cluster.method == UpgradeMethod::Replacement;
     if record.seal.as_ref().is_some_and(|seal| (seal == "shamir") != (plan.procedure.key_threshold > 0)) {
         found.push(differs("seal", "It has another kind of seal.".into()));
     }
@@ -193,7 +300,7 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     if voters.is_empty() {
         found.push(unread("voters"));
     } else if voters.len() != nodes.len()
-        || nodes.iter().flat_map(|node| &node.raft_id).any(|id| !voters.contains(&&**id))
+        || !has_new_ids && nodes.iter().flat_map(|node| &node.raft_id).any(|id| !voters.contains(&&**id))
     {
         let planned = nodes.iter().map(|node| node.name()).collect::<Vec<_>>().join(", ");
         found.push(differs(
@@ -202,7 +309,11 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
         ));
     }
     if record.nodes.iter().all(|node| node.disks.is_empty()) {
-        found.push(unread("disks"));
+        let is_refused = record.unknown.iter().any(|unknown| unknown.path.contains("host-info"));
+        // A server in a container may know none.
+        let unlisted =
+            obstacle("", Pass, "The server lists no disk.".into(), "Look at that of each node yourself.");
+        found.push(if is_refused { unread("disks") } else { unlisted });
     }
     let Some(id) = &plan.procedure.cluster_id else { return found };
     if today.cluster_id != **id {
@@ -214,7 +325,9 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
         ));
     }
     for (kind, table) in [ResourceKind::Mount, ResourceKind::Auth].into_iter().zip(&today.mount_tables) {
-        let rehearsed = sheet.things.iter().filter(|row| row.kind == kind && row.before != Seen::Missing);
+        // The new version may add mounts of its own.
+        let rehearsed =
+            sheet.things.iter().filter(|row| row.kind == kind && (has_begun || row.before != Seen::Missing));
         let rehearsed: BTreeSet<_> = rehearsed.map(|row| &*row.path).collect();
         if table.is_null() {
             found.push(unread(&format!("{}s", kind.words())));
@@ -241,6 +354,7 @@ mod tests {
             record,
             cluster_id: Value::Null,
             leader: json!({ "leader_address": "https://b:8200", "leader_cluster_address": "https://c.internal:8201" }),
+            servers: Value::Null,
             mount_tables: Default::default(),
         };
         let named = |hosts: [&str; 2]| {
@@ -273,8 +387,13 @@ mod tests {
         let found = |edit: fn(&mut Today)| {
             let mount_tables =
                 [json!({ "sys/": {}, "secret/": {} }), json!({ "token/": {}, "approle/": {} })];
-            let mut today =
-                Today { record: record.clone(), cluster_id: "one".into(), leader: Value::Null, mount_tables };
+            let mut today = Today {
+                record: record.clone(),
+                cluster_id: "one".into(),
+                leader: Value::Null,
+                servers: Value::Null,
+                mount_tables,
+            };
             edit(&mut today);
             differences(&sheet, &plan, &today).into_iter().map(|(name, _)| name).collect::<String>()
         };

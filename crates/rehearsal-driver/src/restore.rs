@@ -13,7 +13,7 @@ use vaultquake_driver::runtime::{runtime, until_stopped};
 use vaultquake_driver::writable_folders::check_out;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Provenance, RESTORE_HTML, RESTORE_JSON, Span, Verdict};
+use vaultquake_model::{PlannedCluster, Provenance, RESTORE_HTML, RESTORE_JSON, Span, Verdict};
 use vaultquake_rehearsal::backups::{Backups, LoggedWrites};
 use vaultquake_rehearsal::preflight;
 use vaultquake_rehearsal::restore_drill::{DrillFacts, RUNBOOK, judge_restore, restore_drill, runbook};
@@ -43,6 +43,7 @@ pub(super) fn plan_drill(
     Ok(RestoreDrill {
         previous: backups.previous.as_ref().and_then(|(file, _)| file.path.canonicalize().ok()),
         backups,
+        cluster: PlannedCluster::default(),
         has_audit_log: !audit_logs.is_empty(),
         logged_writes,
         rto: options.rto.or(rto),
@@ -117,7 +118,7 @@ fn write_report(
     }
     let shown = plan.out.join(folder.root().file_name().unwrap_or_default());
     outln!("report: {}", shown.join(RESTORE_HTML).display());
-    if let Some(text) = runbook(&judged, facts) {
+    if let Some(text) = runbook(&judged, facts, &plan.cluster) {
         folder.write_whole(RUNBOOK, text.as_bytes())?;
         outln!("runbook: {}", shown.join(RUNBOOK).display());
     }

@@ -1,7 +1,9 @@
 //! Makes the run of a rehearsal from its twin: the steps that fit the team's way, and what comes with the new
 //! version.
 
-use super::obstacles::{downgrade, lacking_commands, lacking_mlock, obstacles};
+use super::file_obstacles::Files;
+use super::obstacles::{downgrade, lacking_mlock, obstacles};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use vaultquake_driver::client_programs::{SearchPath, find_programs};
 use vaultquake_driver::cluster_description::ClusterDescription;
@@ -11,11 +13,12 @@ use vaultquake_driver::file_records::FileRecords;
 use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios};
 use vaultquake_driver::options::{LikeOptions, RehearseOptions};
 use vaultquake_driver::progress_output::Console;
+use vaultquake_intake::Deployment;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     AbortWhen, InvariantId, NodeHost, ObjectiveId, PlannedCluster, Rate, RatePlan, Rollout, Scenario,
-    ServerConfig, Span, SuiteBackend, UpgradeMethod, Workload, bail,
+    ServerConfig, Span, SuiteBackend, UpgradeMethod, Workload, bail, enterprise_edition,
 };
 use vaultquake_rehearsal::sandbox::{Installed, Rehearsal, RunPlan};
 use vaultquake_rehearsal::{plan, preflight};
@@ -42,14 +45,11 @@ impl Upgrade<'_> {
         mut rehearsal: Rehearsal,
         launch: impl Fn(RunPlan, Rehearsal) -> Result<(Exit, RunFolder), CommandError>,
     ) -> Result<Exit, CommandError> {
-        self.add_steps(&mut run).map_err(usage)?;
+        let next = self.read_next_files().context("--to-files").map_err(usage)?;
+        self.add_steps(&mut run, next.as_ref()).map_err(usage)?;
         find_programs(&mut run.scenario, Some(&run.from.binary), &SearchPath::of_this_machine())
             .map_err(CommandError::setup)?;
-        rehearsal
-            .obstacles
-            .extend(self.sources.record().into_iter().flat_map(|it| obstacles(it, &run.from.server.version)));
-        rehearsal.obstacles.extend(downgrade(&run.from.server, &run.last_server().server));
-        rehearsal.obstacles.extend(self.sources.platform_without_commands().map(lacking_commands));
+        let cluster = self.review(&run, next.as_ref(), &mut rehearsal).map_err(usage)?;
         loop {
             let mut placed = run.clone();
             self.twin.place(&mut placed.scenario, true, &run.from.server);
@@ -57,7 +57,7 @@ impl Upgrade<'_> {
             let has_hosts = placed.scenario.deployment.hosts.are_used();
             of_config.iter().for_each(|line| self.terminal.line(line));
             placed.overrides.extend(of_config);
-            rehearsal.cluster = Some(self.cluster(&placed.scenario));
+            rehearsal.cluster = Some(with_nodes(cluster.clone(), self.sources, &placed.scenario));
             let rewritten = if has_hosts { None } else { self.twin.spec.config.as_ref() };
             rehearsal.obstacles.extend(
                 rewritten
@@ -76,7 +76,52 @@ impl Upgrade<'_> {
         }
     }
 
-    fn add_steps(&self, run: &mut RunPlan) -> Result<()> {
+    fn read_next_files(&self) -> Result<Option<Sources>> {
+        if self.options.to_files.is_empty() {
+            return Ok(None);
+        }
+        let like = LikeOptions { like: self.options.to_files.clone(), ..self.options.like.clone() };
+        let next = Sources::read(TwinFlags { like, ..TwinFlags::default() });
+        Ok(Some(next.map_err(|error| error.why.replacen("--like: ", "", 1))?))
+    }
+
+    /// Adds what is known before the run to bar GO, and says so at once. Returns the cluster without its nodes.
+    fn review(
+        &self,
+        run: &RunPlan,
+        next: Option<&Sources>,
+        rehearsal: &mut Rehearsal,
+    ) -> Result<PlannedCluster> {
+        let from = &run.from.server;
+        let to = &run.last_server().server;
+        let files = Files { today: self.sources, next, from, to, hides_names: self.options.hide_paths };
+        let review = files.review()?;
+        let of_record =
+            self.sources.record().map(|record| obstacles(record, &[&from.version])).unwrap_or_default();
+        let findings_of_record = of_record.iter().map(|(_, finding)| finding.what.clone()).collect();
+        rehearsal.obstacles.extend(review.obstacles.into_iter().chain(of_record).chain(downgrade(from, to)));
+        for (name, finding) in &rehearsal.obstacles {
+            if !rehearsal.accepted.iter().any(|entry| entry.what.names_obstacle(name)) {
+                self.terminal.line(&format!("this will prevent a GO: {}", finding.what));
+            }
+        }
+        let balancer = self.twin.spec.balancer.as_ref();
+        Ok(PlannedCluster {
+            name: self.twin.name().map(str::to_owned),
+            balancer_switch: balancer.map(|_| self.twin.spec.timing.switch),
+            admin_socket: balancer.and_then(|balancer| balancer.admin_socket()).map(str::to_owned),
+            has_new_files: next.is_some(),
+            has_new_plugins: self.options.to_plugins.is_some(),
+            version_lines: review.version_lines,
+            is_enterprise: enterprise_edition(&from.version).is_some()
+                || self.sources.deployment().is_some_and(Deployment::is_enterprise),
+            cautions: review.cautions,
+            findings_of_record,
+            ..planned_cluster(self.sources)
+        })
+    }
+
+    fn add_steps(&self, run: &mut RunPlan, next: Option<&Sources>) -> Result<()> {
         let is_a_move = run.from.server.product != run.last_server().server.product;
         let method = self.sources.upgrade_method();
         let scenario = &mut run.scenario;
@@ -105,20 +150,15 @@ impl Upgrade<'_> {
         let plugins = self.options.to_plugins.as_deref().map(preflight::plugins).transpose();
         scenario.deployment.next_plugins =
             plugins.explain(|error| error.to_string().replacen("--plugins", "--to-plugins", 1))?;
-        let config = self.add_next_files(scenario).context("--to-files")?;
+        let config =
+            next.map(|next| self.add_next_files(scenario, next)).transpose().context("--to-files")?.flatten();
         scenario.deployment.rehearsal = Some(Rollout { config }.into());
         self.twin.check_start(scenario, SuiteBackend::Process)
     }
 
     /// Returns the options of the first node.
-    fn add_next_files(&self, scenario: &mut Scenario) -> Result<Option<ServerConfig>> {
-        if self.options.to_files.is_empty() {
-            return Ok(None);
-        }
-        let like = LikeOptions { like: self.options.to_files.clone(), ..self.options.like.clone() };
-        let next =
-            Sources::read(TwinFlags { like, ..TwinFlags::default() }).and_then(|it| it.describe(None, None));
-        let next = next.map_err(|error| error.why.replacen("--like: ", "", 1))?.spec;
+    fn add_next_files(&self, scenario: &mut Scenario, next: &Sources) -> Result<Option<ServerConfig>> {
+        let next = next.describe(None, None).map_err(|error| error.why.replacen("--like: ", "", 1))?.spec;
         // The twin may have fewer hosts than its files, if the cluster has fewer voters.
         let today = self.sources.describe(None, None).map_err(|error| error.why)?.spec.hosts.len();
         let hosts = &mut scenario.deployment.hosts.listed;
@@ -143,24 +183,26 @@ impl Upgrade<'_> {
         of_copy.deployment.config = next.config;
         fit_config_to_copy(&mut of_copy).map(|()| of_copy.deployment.config)
     }
+}
 
-    fn cluster(&self, placed: &Scenario) -> PlannedCluster {
-        let nodes = self.sources.planned_nodes(placed);
-        let balancer = self.twin.spec.balancer.as_ref();
-        let leader = self.sources.record().and_then(|record| record.nodes.first());
-        PlannedCluster {
-            name: self.twin.name().map(str::to_owned),
-            method: self.sources.upgrade_method(),
-            leader: leader
-                .and_then(|leader| nodes.iter().position(|node| node.name() == leader.node))
-                .unwrap_or(0),
-            nodes,
-            balancer_switch: balancer.map(|_| self.twin.spec.timing.switch),
-            admin_socket: balancer.and_then(|balancer| balancer.admin_socket()).map(str::to_owned),
-            has_new_files: !self.options.to_files.is_empty(),
-            has_new_plugins: self.options.to_plugins.is_some(),
-        }
+/// What the sources say for an upgrade and a restore alike, apart from the nodes.
+pub(super) fn planned_cluster(sources: &Sources) -> PlannedCluster {
+    let keys = sources.flags.copy.more_keys.namespace_keys.iter();
+    let namespaces =
+        keys.filter_map(|argument| Some(argument.split_once('=')?.0.trim_matches('/').to_owned()));
+    PlannedCluster {
+        method: sources.upgrade_method(),
+        platform: Some(sources.platform()),
+        sealed_namespaces: namespaces.collect::<BTreeSet<_>>().into_iter().collect(),
+        ..PlannedCluster::default()
     }
+}
+
+pub(super) fn with_nodes(cluster: PlannedCluster, sources: &Sources, placed: &Scenario) -> PlannedCluster {
+    let nodes = sources.planned_nodes(placed);
+    let leader = sources.record().and_then(|record| record.nodes.first());
+    let leader = leader.and_then(|leader| nodes.iter().position(|node| node.name() == leader.node));
+    PlannedCluster { leader: leader.unwrap_or(0), nodes, ..cluster }
 }
 
 /// The ordinary rehearsal, without what cannot be judged on a copy. `bytes` are those of the snapshot.

@@ -26,6 +26,7 @@ mod stand_in;
 mod tests;
 pub mod timing;
 mod up;
+mod upgrade;
 
 pub use equipment::Equipment;
 pub use fit::Twin;

@@ -7,6 +7,7 @@ use vaultquake_driver::options::{CopyOptions, LikeOptions};
 use vaultquake_intake::running::Record;
 use vaultquake_intake::{Configuration, Deployment, Located, survey_with};
 use vaultquake_model::error::{Context, Result};
+use vaultquake_model::platform::Platform;
 use vaultquake_model::{Blueprint, PlannedNode, Scenario, ServerConfig, UpgradeMethod, bail};
 use vaultquake_run::site::planned_nodes;
 use vaultquake_scenario::{FileKind, load_blueprint, read_config};
@@ -28,6 +29,8 @@ pub struct Sources {
     pub flags: TwinFlags,
     pub(super) config: Option<ServerConfig>,
     pub(super) deployment: Option<Deployment>,
+    /// The files and folders from which the deployment was read.
+    pub(super) paths: Vec<PathBuf>,
     pub(super) record: Option<Record>,
     pub(super) blueprint: Option<(PathBuf, Blueprint)>,
     pub(super) overruled: Vec<String>,
@@ -60,6 +63,7 @@ impl Sources {
             }
             let survey = survey_with(&paths, &[], whole.as_ref()).map_err(|error| refusal(&error, &paths))?;
             self.deployment = Some(choose(survey, &paths, env.as_deref())?.0);
+            self.paths = paths;
         }
         let named = self.deployment.as_ref().and_then(|deployment| deployment.twin.blueprint.as_ref());
         let mut path = blueprints.pop();
@@ -124,7 +128,11 @@ impl Sources {
 
     /// The scenario must have been placed.
     pub fn planned_nodes(&self, scenario: &Scenario) -> Vec<PlannedNode> {
-        let mut nodes = planned_nodes(scenario, self.text_of_hosts());
+        let services = match self.platform() {
+            Platform::Compose(project) => project.services,
+            _ => Vec::new(),
+        };
+        let mut nodes = planned_nodes(scenario, self.text_of_hosts(), &services);
         // The bare name of a pod does not resolve.
         for node in nodes
             .iter_mut()
@@ -156,18 +164,6 @@ impl Sources {
 
     pub fn upgrade_method(&self) -> UpgradeMethod {
         self.deployment.as_ref().map(Deployment::upgrade_method).unwrap_or_default()
-    }
-
-    /// What deploys the servers, unless they are services of machines that last.
-    pub fn platform_without_commands(&self) -> Option<&'static str> {
-        let deployment = self.deployment.as_ref()?;
-        let is_in_containers = deployment.server.hosts.iter().any(|host| host.process.has_image);
-        let is_in_group = deployment.operations.replacing_group().is_some();
-        if deployment.is_on_kubernetes || is_in_containers || is_in_group {
-            Some(deployment.deployed_by)
-        } else {
-            None
-        }
     }
 
     /// The longest time for a restore, and the oldest backup, that the team promises.

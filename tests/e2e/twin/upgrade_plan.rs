@@ -46,10 +46,7 @@ pub fn by_new_machines() -> Result<(), Failed> {
     let plan = sheet.plan.ok_or("no plan")?;
     let kinds: Vec<_> = plan.procedure.turns.iter().map(|turn| turn.kind).collect();
     assert_eq!(kinds, [TurnKind::Join, TurnKind::Retire].repeat(3));
-    assert!(
-        page.contains("bao operator raft remove-peer kv1") && !page.contains("operator unseal"),
-        "{page}"
-    );
+    assert!(page.contains("remove_peer kv1") && !page.contains("Key share"), "{page}");
     assert!(page.contains("Add --snapshot") && plan.instructions.rollbacks.len() == 2, "{page}");
     let judged = result(&find_runs(&team.place)[0]);
     assert!(
@@ -65,7 +62,7 @@ pub fn of_one_pod() -> Result<(), Failed> {
     let team = Team::new("plan-one-pod", "raft", "shamir");
     team.state("upgrade_by: pods\nnodes: 1\nunseal_takes: 3s\n");
     let (sheet, page) = rehearse(&team, &[], &[0, 2])?;
-    assert!(page.contains("kubectl delete pod kv1") && page.contains("--replicas=0"), "{page}");
+    assert!(page.contains("delete pod \"$STATEFULSET\"-0") && page.contains("--replicas=0"), "{page}");
     assert!(sheet.plan.ok_or("no plan")?.outages[0].longest_ms > 3e3, "{page}");
     Ok(())
 }

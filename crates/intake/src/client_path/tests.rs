@@ -45,6 +45,11 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
         location: crate::SourceLocation { file: "vault.hcl".into(), line: 1 },
         is_example: false,
         is_on_kubernetes: false,
+        platform: vaultquake_model::platform::Platform::Machines { unit: None },
+        images: Vec::new(),
+        immutable_fields: Default::default(),
+        upgrade_hazards: Vec::new(),
+        version_in_files: Default::default(),
         not_understood: Vec::new(),
         facts: Facts {
             nodes: Fact::Read(3, server.location(1)),

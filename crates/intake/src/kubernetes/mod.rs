@@ -14,6 +14,7 @@ mod pods;
 mod release;
 mod route;
 mod stand_ins;
+mod stateful_set;
 #[cfg(test)]
 mod tests;
 mod workload;

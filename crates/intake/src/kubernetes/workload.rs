@@ -15,7 +15,7 @@ use std::mem::take;
 use vaultquake_kubecheck::check::{Risk, Server, Usage, inspect, risks};
 use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubecheck::resources::{self, Resources, items, selects};
-use vaultquake_model::Version;
+use vaultquake_model::{Product, Version};
 
 const ZONE_LABELS: [&str; 2] = ["topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone"];
 /// No fact is wrong and no risk is made up if these fields of the workload cannot be read.
@@ -65,6 +65,7 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
     }
     deployed.take(&object.location.file, FileRole::KubernetesObjects);
     deployed.facts.restarts = Fact::Read(true, object.location.clone());
+    super::stateful_set::add(object, container, &mut deployed);
     let set = if left_out.contains(&String::new()) { None } else { resources.stateful_sets.first() };
     if let Some(installation) = set.and_then(|set| Installation::new(&resources, set)) {
         inspect(&installation, |server| {
@@ -150,6 +151,12 @@ impl Workload<'_> {
             uses_leader_service: deployed.facts.route.value() == Some(&Route::Leader),
             is_excerpt: object.at("metadata.uid").is_some() || server.services().is_empty(),
         };
+        let lacks_label = |risk: &Risk| risk.finding.code == Code::LabelsOfTheOtherProduct;
+        if server.product == Product::OpenBao
+            && risks(server, Usage { uses_leader_service: true, ..usage }).iter().any(lacks_label)
+        {
+            deployed.operations.notes.image_without_label = Some(container.location_of("image"));
+        }
         let is_uncertain = deployed.texts().any(|text| text.is_uncertain);
         for mut risk in risks(server, usage) {
             let rests_on_whole_text = matches!(

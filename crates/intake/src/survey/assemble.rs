@@ -10,13 +10,16 @@ use super::{hints, hosts, servers, statements};
 use crate::deployed::Deployed;
 use crate::lists::retain_distinct;
 use crate::location::{PRODUCTION, Root};
+use crate::platform::literal_name;
 use crate::running::Record;
 use crate::server::{self, Node};
+use crate::{Code, FileRole, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
 use crate::{Deployment, Fact, Facts, Monitoring, PromisesFile, SHAMIR, ServerSetup, Tree, may_share_a_disk};
-use crate::{FileRole, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
 use std::collections::{BTreeSet, HashSet};
 use std::mem::{discriminant, take};
+use vaultquake_configcheck::Release;
 use vaultquake_input::InputError;
+use vaultquake_model::platform::Platform;
 use vaultquake_rules::details::Property;
 
 const REDUNDANCY_ZONE: &str = "autopilot_redundancy_zone";
@@ -28,6 +31,8 @@ pub struct Context<'c> {
     pub scopes: &'c Scopes,
     pub tree: &'c Tree,
     pub record: Option<&'c Record>,
+    /// The release for which the rules run, in place of today's.
+    pub upgraded_to: Option<&'c Release>,
 }
 
 /// `files` are those that no reference has led to, and that are nearer to this cluster than to any other.
@@ -50,8 +55,9 @@ fn with_facts(
     name: String,
     mut cluster: Cluster,
     mut files: Vec<&File>,
-    Context { scopes, tree, record, .. }: Context,
+    Context { scopes, tree, record, upgraded_to, .. }: Context,
 ) -> Result<Deployment, InputError> {
+    let version_in_files = cluster.deployed.facts.version.clone();
     files.sort_by_key(|file| {
         std::cmp::Reverse((file.location.environment().is_some(), nearness(&file.location, &cluster.site)))
     });
@@ -73,6 +79,7 @@ fn with_facts(
     let found = take(&mut deployed.hosts);
     let mut deployment = begin(name, deployed, facts, &nodes);
     deployment.aliases = choices(&site).into();
+    deployment.version_in_files = version_in_files;
     deployment.promises = stated.promises.clone();
     crate::stated::add_objectives(&mut deployment, files.iter().filter_map(|file| file.source()));
     deployment.twin = stated.twin.clone();
@@ -98,12 +105,21 @@ fn with_facts(
     complete_facts(&mut deployment, &nodes, &stated.facts, is_plain);
     deployment.facts.safeguards.clone_from(&stated.facts.safeguards);
     deployment.running = record.cloned();
+    if let Some(release) = upgraded_to {
+        deployment.facts.product = Fact::Stated(release.product, deployment.location.clone());
+        deployment.facts.version = Fact::Stated(release.version_and_edition(), deployment.location.clone());
+    }
     add_details(&mut deployment, &nodes, tree);
     let loose = files.iter().filter(|_| is_plain).filter_map(|file| file.source());
     let beside: Vec<_> = installed.iter().chain(loose).collect();
     deployment.server.hosts = hosts::hosts(&deployment, &nodes, found, &beside);
+    name_unit(&mut deployment);
     operations::add_upkeep(&mut deployment, &nodes, tree);
+    add_image_finding(&mut deployment, &nodes, upgraded_to);
     add_findings(&mut deployment, &nodes, &variables);
+    if let Some(release) = upgraded_to {
+        deployment.upgrade_hazards = crate::upgrade::hazards(&deployment, &nodes, tree, release);
+    }
     account_for(&mut deployment, &files, &others, &stated);
     Ok(deployment)
 }
@@ -147,7 +163,17 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
     let node = &nodes[0];
     let sources = |node: &Node| node.texts.iter().map(|text| text.source.clone()).collect();
     let of_templates = nodes.iter().flat_map(|node| &node.texts).flat_map(|text| text.assumptions.clone());
+    let without_reader = if deployed.is_on_kubernetes {
+        Platform::Other(format!("{} of another chart", deployed.by))
+    } else {
+        Platform::Machines { unit: None }
+    };
     Deployment {
+        platform: deployed.platform.unwrap_or(without_reader),
+        images: deployed.images,
+        immutable_fields: deployed.immutable_fields,
+        version_in_files: Fact::Unknown,
+        upgrade_hazards: Vec::new(),
         name,
         aliases: Vec::new(),
         deployed_by: deployed.by,
@@ -177,6 +203,17 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
         promises: Default::default(),
         twin: Default::default(),
         running: None,
+    }
+}
+
+/// A unit is installed under the name of its file, or of its template without the last ending.
+fn name_unit(deployment: &mut Deployment) {
+    let location = deployment.server.hosts[0].process.location.as_ref();
+    let file = location.map_or("", |location| crate::tree::file_name(&location.file));
+    if let Platform::Machines { unit } = &mut deployment.platform
+        && let Some((name, _)) = file.split_once(".service")
+    {
+        *unit = literal_name(name);
     }
 }
 
@@ -223,6 +260,32 @@ fn add_details(deployment: &mut Deployment, nodes: &[Node], tree: &Tree) {
     let zoned = nodes.iter().filter(|node| node.location_of(REDUNDANCY_ZONE).is_some());
     details.redundancy_zones =
         zoned.map(|node| node.storage_option(REDUNDANCY_ZONE).map(|zone| zone.value)).collect();
+}
+
+/// For Kubernetes, the rules of `kube check` have already judged the image that the files name.
+fn add_image_finding(deployment: &mut Deployment, nodes: &[Node], upgraded_to: Option<&Release>) {
+    if upgraded_to.is_some() {
+        deployment.findings.retain(|it| !matches!(it.code, Code::ImageNeedsCapability | Code::MlockDenied));
+    } else if deployment.is_on_kubernetes {
+        return;
+    }
+    let of_variable = deployment.server.hosts[0].process.variable("DISABLE_MLOCK").cloned();
+    let locks_memory = nodes.iter().any(|node| match of_variable.clone().or(node.option("disable_mlock")) {
+        Some(disabled) => !matches!(&*disabled, "true" | "True" | "1"),
+        None => !node.is_uncertain() && deployment.facts.configuration.is_known(),
+    });
+    let tag = upgraded_to.map(|release| release.version_and_edition().replace('+', "-"));
+    let mut judged = deployment.images.iter().filter(|image| match upgraded_to {
+        Some(release) => image.product() == Some(release.product),
+        None => !image.is_built,
+    });
+    let Some(mut failure) = judged.find_map(|image| image.failure(tag.as_deref(), locks_memory)) else {
+        return;
+    };
+    if deployment.is_on_kubernetes && !deployment.facts.configuration.is_known() {
+        failure.guesses.push("no value that is not among your files changes that".to_owned());
+    }
+    deployment.findings.push(failure);
 }
 
 fn add_findings(deployment: &mut Deployment, nodes: &[Node], variables: &BTreeSet<String>) {

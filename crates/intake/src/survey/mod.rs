@@ -44,6 +44,7 @@ use recognise::{DetectedKind, File};
 use scopes::Scopes;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use vaultquake_configcheck::Release;
 use vaultquake_input::InputError;
 use vaultquake_model::error::Error;
 
@@ -141,6 +142,24 @@ pub fn survey_with(
     edits: &[Edit],
     record: Option<&Record>,
 ) -> Result<Survey, IntakeError> {
+    survey_as(paths, edits, record, None)
+}
+
+/// Surveys the files as they will be once they install this release.
+pub fn survey_upgraded(
+    paths: &[PathBuf],
+    record: Option<&Record>,
+    release: &Release,
+) -> Result<Survey, IntakeError> {
+    survey_as(paths, &[], record, Some(release))
+}
+
+fn survey_as(
+    paths: &[PathBuf],
+    edits: &[Edit],
+    record: Option<&Record>,
+    upgraded_to: Option<&Release>,
+) -> Result<Survey, IntakeError> {
     let walked = walk::walk(paths)?;
     let root = Root::of(&walked);
     // An earlier survey has read other files.
@@ -153,7 +172,7 @@ pub fn survey_with(
         deployed.iter().flat_map(Deployed::paths).chain(stated).map(|path| normalised(path)).collect();
     files.retain(|file| !claimed.contains(&normalised(&file.path)));
 
-    let context = Context { root: &root, scopes: &scopes, tree: &tree, record };
+    let context = Context { root: &root, scopes: &scopes, tree: &tree, record, upgraded_to };
     let (clusters, failures) = all_clusters(deployed, &files, context)?;
     let mut deployments = assemble_all(clusters, &failures, &files, context)?;
     deployments

@@ -9,6 +9,7 @@ pub(crate) mod inventory;
 pub(crate) mod kms_tunnel;
 pub(crate) mod observations;
 pub(crate) mod plan;
+pub mod platform;
 pub(crate) mod report;
 pub(crate) mod restore;
 pub(crate) mod storage_migration;

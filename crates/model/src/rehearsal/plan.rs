@@ -1,5 +1,6 @@
 //! The plan of an upgrade: the steps that ran, with the names of the team's nodes.
 
+use super::platform::{Platform, VersionLines};
 use crate::names::names;
 use crate::{BalancerHandling, Event, ProcedureEvent, RestartTrial, Rollback, RollbackMethod, Span};
 use serde::{Deserialize, Serialize};
@@ -33,6 +34,22 @@ pub struct PlannedCluster {
     pub admin_socket: Option<String>,
     pub has_new_files: bool,
     pub has_new_plugins: bool,
+    /// `None` in a plan from before platforms were read.
+    #[serde(default)]
+    pub platform: Option<Platform>,
+    #[serde(default)]
+    pub version_lines: Option<VersionLines>,
+    #[serde(default)]
+    pub is_enterprise: bool,
+    /// The paths of the namespaces that have a seal of their own. A parent comes before its children.
+    #[serde(default)]
+    pub sealed_namespaces: Vec<String>,
+    /// Sentences on what bears on the upgrade without preventing it.
+    #[serde(default)]
+    pub cautions: Vec<String>,
+    /// The findings that are about the cluster's state in its record. `--ready` looks at that state again.
+    #[serde(default)]
+    pub findings_of_record: Vec<String>,
 }
 
 /// What no source says is a placeholder in capitals.
@@ -45,7 +62,18 @@ pub struct PlannedNode {
     pub has_retry_join: bool,
     /// As `backend/server`.
     pub balancer_server: String,
+    /// Its service in Compose.
+    #[serde(default)]
+    pub service: Option<String>,
+    /// The address of its API inside its own container.
+    #[serde(default)]
+    pub local_address: Option<String>,
+    /// Whether `--ready` has found the new version on it.
+    #[serde(skip)]
+    pub is_upgraded: bool,
 }
+
+const UNKNOWN_STORE: &str = "DATA_FOLDER";
 
 impl PlannedNode {
     pub fn placeholder(host: String) -> Self {
@@ -54,9 +82,29 @@ impl PlannedNode {
             balancer_server: format!("BACKEND/{host}"),
             host,
             raft_id: None,
-            store: "DATA_FOLDER".into(),
+            store: UNKNOWN_STORE.into(),
             has_retry_join: false,
+            service: None,
+            local_address: None,
+            is_upgraded: false,
         }
+    }
+
+    pub fn known_host(&self) -> Option<&str> {
+        let number = self.host.strip_prefix("NODE_").or(self.host.strip_prefix("NEW_"));
+        if number.is_some_and(|number| number.parse::<usize>().is_ok()) { None } else { Some(&self.host) }
+    }
+
+    pub fn known_address(&self) -> Option<&str> {
+        if self.address.starts_with("ADDRESS_OF_") { None } else { Some(&self.address) }
+    }
+
+    pub fn known_store(&self) -> Option<&str> {
+        if self.store == UNKNOWN_STORE { None } else { Some(&self.store) }
+    }
+
+    pub fn known_balancer_server(&self) -> Option<&str> {
+        if self.balancer_server.starts_with("BACKEND/") { None } else { Some(&self.balancer_server) }
     }
 
     pub fn unnamed(number: usize) -> Self {
@@ -137,18 +185,30 @@ pub struct RouteOutage {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct Instructions {
     pub steps: Vec<PlanStep>,
-    /// The number of the step that takes the snapshot.
+    /// The number of the last step that takes a snapshot, or 0 if none is left.
     pub snapshot_step: usize,
-    /// Takes one node back before the last step.
+    /// See [`Self::leader_step`].
+    #[serde(default)]
+    pub leader_step: Option<usize>,
+    /// Takes nodes back while the old version leads.
     pub undo: Option<PlanStep>,
     /// The ways back after it that worked.
     pub rollbacks: Vec<(RollbackMethod, Vec<PlanStep>)>,
+    /// Sentences on the steps whose commands were never run on a real platform.
+    #[serde(default)]
+    pub untried: Vec<String>,
+    /// The obvious command that would do harm, and its harm.
+    #[serde(default)]
+    pub warning: String,
+    /// Ordinary mishaps, each with what to do.
+    #[serde(default)]
+    pub mishaps: Vec<(String, String)>,
 }
 
 impl Instructions {
     /// The number of the step in which the new version begins to lead.
     pub fn leader_step(&self) -> usize {
-        self.steps.len()
+        self.leader_step.unwrap_or(self.steps.len())
     }
 }
 
@@ -163,8 +223,18 @@ pub struct PlanStep {
     pub took_ms: Option<f64>,
 }
 
+impl PlanStep {
+    /// The lines of one command for a shell, which ends at the first failure. A shell reads all of it before
+    /// it begins, so no prompt can swallow a pasted line.
+    pub fn script(&self) -> Vec<String> {
+        let commands: Vec<_> = self.commands.iter().map(|command| command.line.as_str()).collect();
+        commands.join(" &&\n").lines().map(str::to_owned).collect()
+    }
+}
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PlanCommand {
+    /// A function has several lines.
     pub line: String,
     /// Whether the rehearsal sent the requests that it sends.
     pub was_run: bool,

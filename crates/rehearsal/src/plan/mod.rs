@@ -2,10 +2,17 @@
 //!
 //! 1. [`timeline`] has the steps, and an ordinary run takes them.
 //! 2. `what_ran` reads from that run which of them succeeded, and what each cost.
-//! 3. [`write_instructions`] writes only those down, with the team's names.
+//! 3. [`write_instructions`] writes only those down, in the commands of the team's platform.
+//!
+//! Each step is one command for Bash, which ends at its first failure. It begins with the checks that make it
+//! safe, so a step that is pasted at the wrong time changes nothing.
 
-pub(crate) mod commands;
-pub(crate) mod rollback;
+mod advice;
+pub(crate) mod platforms;
+pub(crate) mod restore;
+mod rollback;
+pub(crate) mod script;
+pub(crate) mod shell;
 mod steps;
 #[cfg(test)]
 mod tests;

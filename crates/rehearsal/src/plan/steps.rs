@@ -1,296 +1,395 @@
 //! Writes each turn of the procedure as a step for an operator.
 
-use super::commands::{Cli, Machines, not_run};
-use super::rollback::{SNAPSHOT_FILE, WayBack, join_command};
+use super::advice;
+use super::platforms::{self, Commands, Node, Setting, Side};
+use super::restore::Restore;
+use super::rollback::{self, SNAPSHOT_FILE};
+use super::script::{Script, function, in_turn};
+use super::shell::{define_functions, printed_done, set_variables};
+use vaultquake_model::platform::Platform;
 use vaultquake_model::{
-    BalancerHandling, CopyServer, DrainCommands, Instructions, NodeTurn, PlanStep, PlannedCluster,
-    PlannedNode, Procedure, TurnKind, UpgradeMethod, UpgradePlan, UpgradeReport, counted, shell_quote,
+    BalancerHandling, CopyServer, DrainCommands, Instructions, NodeTurn, PlanStep, PlannedCluster, Procedure,
+    TurnKind, UpgradeMethod, UpgradePlan, UpgradeReport, counted, shell_quote,
 };
 
-const HEALTH: &str = "operator raft autopilot state";
-const PEERS: &str = "operator raft list-peers";
-const UNDO: &str =
-    "Take this node back, as under \"The way back\". Touch no other node before the cluster is healthy.";
-const LEAVE_STOPPED: &str = "Leave it stopped, and read its log. Touch no other node.";
-const ROLL_BACK: &str = "If another node leads, repair this one, and never start the old version beside it. If \
-                         none leads, take the way back by the snapshot.";
+const SEE_MISHAPS: &str = "Touch no other node, and see \"If the day goes wrong\".";
+/// The steps that define the functions and set the variables.
+const SHELL_STEPS: usize = 2;
+const AUTOPILOT: &str = "sys/storage/raft/autopilot/configuration";
 
-/// For the leader that the plan names.
+/// For the leader that the plan names, and for the nodes that it does not know to be upgraded.
 pub fn write_instructions(plan: &mut UpgradePlan, UpgradeReport { from, to, .. }: &UpgradeReport) {
-    let prepared: Vec<_> = crate::verdict::emergency_step(from, to).into_iter().collect();
-    plan.instructions = instructions((&plan.cluster, &plan.procedure), [from, to], prepared);
+    plan.instructions = instructions(&plan.cluster, &plan.procedure, [from, to]);
 }
 
-/// `prepared` are the steps that come before anything is changed.
 pub(super) fn instructions(
-    (cluster, procedure): (&PlannedCluster, &Procedure),
-    [from, to]: [&CopyServer; 2],
-    prepared: Vec<PlanStep>,
+    cluster: &PlannedCluster,
+    procedure: &Procedure,
+    servers: [&CopyServer; 2],
 ) -> Instructions {
-    if procedure.turns.is_empty() {
+    if procedure.turns.is_empty() || cluster.leader >= cluster.nodes.len() {
         return Instructions::default();
     }
-    let Some(leader) = cluster.nodes.get(cluster.leader) else {
-        return Instructions::default();
-    };
-    let mut old: Vec<_> = cluster.nodes.to_vec();
-    old.remove(cluster.leader);
-    if cluster.method == UpgradeMethod::Pods {
-        old.reverse();
-    }
-    old.push(leader.clone());
-    let (scheme, port) = leader.address.rsplit_once(&leader.host).unwrap_or_default();
-    let new_node = |number: usize| PlannedNode {
-        store: leader.store.clone(),
-        address: format!("{scheme}NEW_{number}{port}"),
-        ..PlannedNode::placeholder(format!("NEW_{number}"))
-    };
-    let new = match cluster.method {
-        UpgradeMethod::Replacement => (1..=old.len()).map(new_node).collect::<Vec<_>>(),
-        UpgradeMethod::InPlace | UpgradeMethod::Pods => old.clone(),
-    };
-    let writer =
-        Writer { cli: Cli::of(from), machines: Machines(cluster), procedure, leader, first: &new[0] };
-    let mut steps = vec![writer.check_cluster(from)];
-    steps.extend(prepared);
-    steps.push(writer.snapshot());
-    let snapshot_step = steps.len();
-    if writer.machines.are_pods() {
-        steps.push(writer.set_image(to));
-    }
-    let mut leaving = old.iter();
-    let mut joining = new.iter();
-    steps.extend(procedure.turns.iter().filter_map(|turn| {
-        Some(match turn.kind {
-            TurnKind::Restart => writer.restart(turn, leaving.next()?, [from, to]),
-            TurnKind::Join => writer.join(turn, joining.next()?, to),
-            TurnKind::Retire => writer.retire(turn, leaving.next()?, from),
-        })
-    }));
-    let undo = procedure.undo.as_ref().map(|turn| {
-        let step = match turn.kind {
-            TurnKind::Restart => writer.restart(turn, &new[0], [to, from]),
-            TurnKind::Join | TurnKind::Retire => writer.retire(turn, &new[0], to),
-        };
-        let image = if writer.machines.are_pods() { "Set the old image in your release again. " } else { "" };
-        PlanStep {
-            title: format!("Take {} back", new[0].name()),
-            text: format!("{image}{}", step.text),
-            otherwise: LEAVE_STOPPED.into(),
-            ..step
-        }
-    });
-    let nodes = if cluster.method == UpgradeMethod::Replacement { &new } else { &cluster.nodes };
-    let way_back =
-        WayBack { machines: writer.machines, nodes, from, to, key_threshold: procedure.key_threshold };
-    let walked = procedure.rollbacks.iter().filter(|rollback| rollback.error.is_none());
-    let rollbacks = walked.rev().map(|rollback| (rollback.by, way_back.steps(rollback))).collect();
-    Instructions { steps, snapshot_step, undo, rollbacks }
+    let longest_ms = procedure.turns.iter().map(|turn| turn.took_ms).fold(0.0, f64::max);
+    let setting = Setting::new(cluster, servers, procedure.key_threshold, longest_ms);
+    let Some(commands) = platforms::commands(&setting) else { return Instructions::default() };
+    let restore = Restore { setting: &setting, commands: &*commands };
+    Writer { setting: &setting, commands: &*commands, restore, procedure }.write()
 }
 
 struct Writer<'w> {
-    cli: Cli,
-    machines: Machines<'w>,
+    setting: &'w Setting<'w>,
+    commands: &'w dyn Commands,
+    restore: Restore<'w>,
     procedure: &'w Procedure,
-    leader: &'w PlannedNode,
-    /// The first node with the new version.
-    first: &'w PlannedNode,
 }
 
 impl Writer<'_> {
-    fn check_cluster(&self, from: &CopyServer) -> PlanStep {
-        let address =
-            if self.machines.are_pods() { "ADDRESS_OF_THE_ACTIVE_SERVICE" } else { &self.leader.address };
-        let cli = self.cli;
-        let voters = counted(self.machines.0.nodes.len() as u64, "voter");
+    fn write(&self) -> Instructions {
+        let setting = self.setting;
+        let has_begun = setting.nodes.iter().any(|node| node.planned.is_upgraded);
+        let old_leads = !self.leader().planned.is_upgraded;
+        let mut steps = vec![self.check_cluster(has_begun)];
+        let mut snapshot_step = 0;
+        if !has_begun {
+            steps.extend(crate::verdict::emergency_step(setting.from, setting.to));
+            steps.push(self.snapshot("Take a snapshot", "Keep a copy outside the cluster's machines."));
+            snapshot_step = SHELL_STEPS + steps.len();
+        }
+        if setting.cluster.is_enterprise {
+            steps.push(self.disable_migration());
+        }
+        let otherwise = "No node has changed. Remove the cause, and paste this again.";
+        steps.extend(self.commands.set_version(Side::New).into_step("Set the new version", otherwise));
+        let mut leader_step = SHELL_STEPS + steps.len() + 1;
+        for (step, is_of_leader) in self.turns() {
+            if is_of_leader && setting.nodes.len() > 1 {
+                let text = "It replaces the first, so that the way back loses less.";
+                steps.push(self.snapshot("Take a second snapshot", text));
+                snapshot_step = SHELL_STEPS + steps.len();
+            }
+            steps.push(step);
+            if is_of_leader {
+                leader_step = SHELL_STEPS + steps.len();
+            }
+        }
+        steps.extend(rollback::finish(&self.restore, Side::New));
+        steps.push(self.restore.log_in_and_read());
+
+        let undo = if old_leads { self.procedure.undo.as_ref().map(|turn| self.undo(turn)) } else { None };
+        let walked = self.procedure.rollbacks.iter().rev().filter(|rollback| rollback.error.is_none());
+        let rollbacks = walked
+            .filter_map(|rollback| Some((rollback.by, rollback::steps(&self.restore, rollback)?)))
+            .collect();
+        let mishaps = advice::mishaps(self.commands, undo.is_some());
+        let functions =
+            define_functions(setting, self.commands, [self.functions(), self.restore.functions()].concat());
+        let variables = set_variables(setting, Some("A token of an operator, which outlasts the change"));
+        steps.splice(..0, [functions, variables]);
+        Instructions {
+            steps,
+            snapshot_step,
+            leader_step: Some(leader_step),
+            undo,
+            rollbacks,
+            untried: advice::untried(setting, self.commands),
+            warning: self.commands.warning(),
+            mishaps,
+        }
+    }
+
+    fn leader(&self) -> &Node {
+        &self.setting.nodes[self.setting.cluster.leader]
+    }
+
+    /// The old nodes in the order in which they stop.
+    fn order(&self) -> Vec<&Node> {
+        let leader = self.leader();
+        let mut nodes: Vec<_> = self.setting.nodes.iter().filter(|node| node.index != leader.index).collect();
+        if self.setting.cluster.method == UpgradeMethod::Pods {
+            nodes.reverse();
+        }
+        nodes.push(leader);
+        nodes
+    }
+
+    /// The steps that remain, each with whether the leader stops in it.
+    fn turns(&self) -> Vec<(PlanStep, bool)> {
+        let order = self.order();
+        let mut steps = Vec::new();
+        let mut stopped = 0;
+        for turn in &self.procedure.turns {
+            let Some(node) = order.get(stopped) else { break };
+            let is_last = stopped + 1 == order.len();
+            let step = match turn.kind {
+                TurnKind::Restart => (self.restart(turn, node), is_last),
+                TurnKind::Join => (self.join(turn, &self.setting.upgraded_nodes[stopped]), false),
+                TurnKind::Retire => (self.retire(turn, node), is_last),
+            };
+            if !node.planned.is_upgraded {
+                steps.push(step);
+            }
+            if turn.kind != TurnKind::Join {
+                stopped += 1;
+            }
+        }
+        steps
+    }
+
+    fn functions(&self) -> Vec<String> {
+        let old = self.setting.version(Side::Old);
+        let new = self.setting.version(Side::New);
+        let may_stop = format!(
+            r#"local node
+has "$1" is_self:true || return 0
+for node in $(nodes); do
+  [ "$node" = "$1" ] || ! has "$node" version:{old} || {{ echo "$1 leads, so it comes last."; return 1; }}
+done"#
+        );
+        // A snapshot of the new version is no way back, and one that broke off must not replace a whole one.
+        let snapshot = format!(
+            r#"if leads {new}; then
+  echo 'The new version leads, so the earlier snapshot stays.'
+  gzip -t <{SNAPSHOT_FILE}
+  return
+fi
+within 10 leads {old} || return
+(umask 077 && on "$(leader)" operator raft snapshot save /dev/stdout >{SNAPSHOT_FILE}.part) &&
+  gzip -t <{SNAPSHOT_FILE}.part && mv {SNAPSHOT_FILE}.part {SNAPSHOT_FILE}"#
+        );
+        vec![function("may_stop", [may_stop]), function("snapshot", [snapshot])]
+    }
+
+    fn healthy(&self, more_voters: usize) -> String {
+        format!("within {} healthy {}", self.setting.wait_s, self.setting.nodes.len() + more_voters)
+    }
+
+    fn check_cluster(&self, has_begun: bool) -> PlanStep {
+        let mut script = Script::default();
+        script
+            .platform(self.commands.preconditions())
+            .request(format!("within 10 healthy {}", self.setting.nodes.len()));
+        if !has_begun {
+            script.request(format!("within 0 leads {}", self.setting.version(Side::Old)));
+        }
+        if let Some(id) = &self.procedure.cluster_id {
+            script
+                .request(format!("within 0 has \"$(leader)\" {}", shell_quote(&format!("cluster_id:{id}"))));
+        }
+        self.restore.log_in(&mut script);
+        script.request("leader");
+        let leader = match self.setting.platform {
+            Platform::ScalingGroup(_) => String::new(),
+            _ => format!(" The steps expect {} to lead.", self.name(self.leader())),
+        };
         PlanStep {
             title: "Check the cluster".into(),
-            text: format!(
-                "Log in as an operator, with a token that outlasts the change and the way back. Keep {} at hand.",
-                self.machines.package(from)
-            ),
-            commands: vec![cli.clear_overrides(), cli.point_at(address), cli.run("login"), cli.run(HEALTH)],
-            check: format!("it is healthy with {voters}, and {} leads", self.leader.name()),
+            text: format!("This changes nothing, and prints the leader.{leader}"),
+            commands: script.finish(),
+            check: printed_done(),
             otherwise:
-                "Do not begin. `vaultquake rehearse --ready FOLDER`, with the folder of this page, says \
-                        what differs, and writes the steps for another leader."
+                "Do not begin. `vaultquake rehearse --ready FOLDER`, with the folder of this page, says what \
+                        differs."
                     .into(),
             took_ms: None,
         }
     }
 
-    fn snapshot(&self) -> PlanStep {
+    /// As the commands know it.
+    fn name(&self, node: &Node) -> String {
+        match self.setting.platform {
+            Platform::Compose(_) | Platform::Kubernetes(_) => {
+                format!("`{}`", self.commands.target(node).replace('"', ""))
+            }
+            _ => node.planned.name().to_owned(),
+        }
+    }
+
+    fn snapshot(&self, title: &str, text: &str) -> PlanStep {
         PlanStep {
-            title: "Take a snapshot".into(),
-            text: "Keep it outside the cluster's machines.".into(),
-            commands: vec![self.cli.run(&format!("operator raft snapshot save {SNAPSHOT_FILE}"))],
-            check: "the command has succeeded".into(),
-            otherwise: "Do not begin, because you would have no way back.".into(),
+            title: title.into(),
+            text: format!("It is saved as `{SNAPSHOT_FILE}` in this folder. {text}"),
+            commands: Script::default().request("snapshot").finish(),
+            check: printed_done(),
+            otherwise: "Stop no node before you have a snapshot.".into(),
             took_ms: self.procedure.snapshot_ms,
         }
     }
 
-    fn set_image(&self, to: &CopyServer) -> PlanStep {
+    fn disable_migration(&self) -> PlanStep {
+        let read = format!("on \"$(leader)\" read -field=disable_upgrade_migration {AUTOPILOT}");
+        let lines = [
+            format!("on \"$(leader)\" write {AUTOPILOT} disable_upgrade_migration=true"),
+            format!("[ \"$({read})\" = true ]"),
+        ];
         PlanStep {
-            title: "Set the new image".into(),
-            text: format!(
-                "First see that this prints `OnDelete`, because any other strategy replaces pods at once, \
-                 whichever leads. Then set {} in your release, and apply it.",
-                self.machines.package(to)
-            ),
-            commands: vec![not_run(
-                "kubectl get statefulset STATEFULSET -o 'jsonpath={.spec.updateStrategy.type}'".into(),
-            )],
-            check: "no pod has restarted".into(),
-            otherwise: "Set the strategy `OnDelete`, and wait until the cluster is healthy.".into(),
+            title: "Turn automated upgrade migration off".into(),
+            text: "Otherwise autopilot changes the voters while you replace nodes, which can cost the quorum. If the \
+                   cluster is a primary of a replication, upgrade its secondaries first. Turn it on again afterwards, \
+                   if you use it."
+                .into(),
+            commands: Script::default().platform(lines).finish(),
+            check: printed_done(),
+            otherwise: "Do not go on.".into(),
             took_ms: None,
         }
     }
 
-    /// Unseals a node that has started, and asks for its state.
-    fn unseal(&self, node: &PlannedNode, server: &CopyServer, step: &mut PlanStep) {
-        let on_node = |arguments| {
-            if self.machines.are_pods() {
-                not_run(format!(
-                    "kubectl exec -it {} -- {}",
-                    Machines::pod(node),
-                    Cli::of(server).run(arguments).line
-                ))
-            } else {
-                self.cli.run(arguments)
-            }
-        };
-        if self.procedure.key_threshold > 0 {
-            let shares = counted(self.procedure.key_threshold as u64, "key share");
-            step.text += &format!(" Unsealing takes {shares}, one for each run of the command.");
-            step.commands.push(on_node("operator unseal"));
+    fn restart(&self, turn: &NodeTurn, node: &Node) -> PlanStep {
+        let setting = self.setting;
+        let target = self.commands.target(node);
+        let mut sentences = Vec::new();
+        let mut script = Script::default();
+        script.request(self.healthy(0)).request(format!("within 0 may_stop {target}"));
+        let drain = self.drain(turn, node);
+        let tell = |command: String| format!("tell_haproxy {}", shell_quote(&command));
+        if let Some(drain) = &drain {
+            let grace = format!("sleep {}", DrainCommands::GRACE.0.as_secs());
+            script.platform([tell(drain.take_out()), grace, tell(drain.close_connections())]);
+            sentences.push(format!(
+                "It is out of each HAProxy until it is unsealed again. If you give up, run `{}`.",
+                tell(drain.put_back())
+            ));
         }
-        step.commands.extend([on_node("status"), self.cli.run(HEALTH)]);
-        step.check = format!(
-            "it is unsealed with version {}, and autopilot lists it as a healthy voter in a healthy cluster",
-            server.version
-        );
-    }
-
-    fn restart(&self, turn: &NodeTurn, node: &PlannedNode, [from, to]: [&CopyServer; 2]) -> PlanStep {
-        let role = if turn.led { "leader" } else { "standby" };
-        let mut step = PlanStep {
-            title: format!("Upgrade the {role} {}", node.name()),
-            otherwise: match self.procedure.undo {
-                _ if turn.led => ROLL_BACK,
-                Some(_) => UNDO,
-                None => LEAVE_STOPPED,
-            }
-            .into(),
-            took_ms: Some(turn.took_ms),
-            ..PlanStep::default()
-        };
-        let drain = if turn.handling == BalancerHandling::Drain {
-            Some(DrainCommands {
-                server: node.balancer_server.clone(),
-                substitute: if turn.has_substitute { Some(self.first.balancer_server.clone()) } else { None },
-            })
-        } else {
-            None
-        };
-        if self.machines.are_pods() {
-            step.text = "Delete its pod, and wait until the next one runs.".into();
-            step.commands.push(Machines::delete_pod(node));
-        } else {
-            step.text =
-                format!("First install {} on it, without restarting the service.", self.machines.package(to));
-            drain.iter().for_each(|drain| self.take_out(drain, &mut step));
-            step.commands.push(Machines::service(node, "stop", from));
-            self.wait_for_balancer(turn, &mut step);
-            step.commands.extend([Machines::service(node, "start", to), self.cli.point_at(&node.address)]);
-        }
-        if turn.led {
-            step.text += match self.machines.0.nodes.len() {
-                1 | 2 => " No client is served until it is back.",
-                _ => " Do not make it step down.",
-            };
-        }
-        self.unseal(node, to, &mut step);
-        step.commands.extend(drain.map(|drain| self.machines.haproxy(&drain.put_back())));
-        if !turn.led && self.machines.0.nodes.len() > 2 {
-            step.check += &format!(" that {} still leads", self.leader.name());
-        }
-        step
-    }
-
-    fn take_out(&self, drain: &DrainCommands, step: &mut PlanStep) {
-        step.text += " Take it out of each HAProxy until it is unsealed again.";
-        if drain.substitute.is_some() {
-            step.text += &format!(
-                " {} gets the requests meanwhile, without a health check. So run the last command even if you give up.",
-                self.first.name()
+        let pause_s = self.pause_s(turn);
+        if pause_s.is_some() {
+            sentences.push(
+                "It stays stopped until the balancer has marked it down, so that no client connects to it before it \
+                 serves."
+                    .to_owned(),
             );
         }
-        step.commands.extend([
-            self.machines.haproxy(&drain.take_out()),
-            not_run(format!("sleep {}", DrainCommands::GRACE.0.as_secs())),
-            self.machines.haproxy(&drain.close_connections()),
-        ]);
+        script
+            .platform(self.commands.restart(
+                node,
+                Side::New,
+                pause_s.map(|seconds| format!("sleep {seconds}")),
+            ))
+            .request(format!("within {} has {target} version:{}", setting.wait_s, setting.version(Side::New)))
+            .request(format!("unseal {target}"))
+            .platform(drain.map(|drain| tell(drain.put_back())))
+            .request(self.healthy(0));
+        if setting.key_threshold > 0 {
+            sentences
+                .push(format!("Unsealing takes {}.", counted(setting.key_threshold as u64, "key share")));
+        }
+        if setting.nodes.len() < 3 {
+            sentences.push("No client is served until it is back.".to_owned());
+        } else if turn.led {
+            sentences.push("It hands over as it stops, so do not make it step down.".to_owned());
+        }
+        let role = if turn.led { "leader" } else { "standby" };
+        PlanStep {
+            title: format!("Upgrade the {role} {}", self.name(node)),
+            text: sentences.join(" "),
+            commands: script.finish(),
+            check: printed_done(),
+            otherwise: SEE_MISHAPS.into(),
+            took_ms: Some(self.restart_ms(turn)),
+        }
+    }
+
+    fn drain(&self, turn: &NodeTurn, node: &Node) -> Option<DrainCommands> {
+        if turn.handling != BalancerHandling::Drain {
+            return None;
+        }
+        let substitute =
+            if turn.has_substitute { Some(self.order()[0].planned.balancer_server.clone()) } else { None };
+        Some(DrainCommands { server: node.planned.balancer_server.clone(), substitute })
     }
 
     /// The rehearsal watched the balancer, and an operator waits for the longest time that it can need.
-    fn wait_for_balancer(&self, turn: &NodeTurn, step: &mut PlanStep) {
-        let (Some(switch), BalancerHandling::Wait) = (self.machines.0.balancer_switch, turn.handling) else {
-            return;
-        };
-        let seconds = switch.0.as_secs() + 1;
-        step.text += " Leave it stopped until the balancer has marked it down, so that no client connects to it before it serves.";
-        step.commands.push(not_run(format!("sleep {seconds}")));
+    fn pause_s(&self, turn: &NodeTurn) -> Option<u64> {
+        let switch = self.setting.cluster.balancer_switch?;
+        if turn.handling == BalancerHandling::Wait { Some(switch.0.as_secs() + 1) } else { None }
+    }
+
+    fn restart_ms(&self, turn: &NodeTurn) -> f64 {
+        let Some(pause_s) = self.pause_s(turn) else { return turn.took_ms };
         let plain = self.procedure.turns.iter().find(|turn| turn.handling == BalancerHandling::Ignore);
         let restart_ms = plain.map_or(self.procedure.unseal_takes.as_ms(), |plain| plain.took_ms);
-        step.took_ms = Some(turn.took_ms.max(seconds as f64 * 1e3 + restart_ms));
+        turn.took_ms.max(pause_s as f64 * 1e3 + restart_ms)
     }
 
-    fn join(&self, turn: &NodeTurn, node: &PlannedNode, to: &CopyServer) -> PlanStep {
-        let balancer = if self.machines.0.balancer_switch.is_some() {
-            "Add it to the balancer."
-        } else {
-            "Give your clients its address."
-        };
-        let mut step = PlanStep {
-            title: format!("Add the machine {}", node.name()),
-            text: format!(
-                "Create it with {}, an empty data folder and a `node_id` of its own. {balancer} Leave the join \
-                 out if its `retry_join` finds the cluster.",
-                self.machines.package(to)
-            ),
-            commands: vec![
-                Machines::service(node, "start", to),
-                self.cli.point_at(&node.address),
-                join_command(self.cli, &self.leader.address),
-            ],
-            otherwise: UNDO.into(),
-            took_ms: Some(turn.took_ms),
-            ..PlanStep::default()
-        };
-        self.unseal(node, to, &mut step);
-        step
-    }
-
-    fn retire(&self, turn: &NodeTurn, node: &PlannedNode, server: &CopyServer) -> PlanStep {
-        let (role, remaining, wait) = if turn.led {
-            ("leader", self.first, " Do not make it step down. Remove it once another node leads.")
-        } else {
-            ("standby", self.leader, "")
-        };
-        let id = node.raft_id.clone().unwrap_or(format!("NODE_ID_OF_{}", node.host));
+    fn join(&self, turn: &NodeTurn, node: &Node) -> PlanStep {
+        let (action, target) = self.commands.add(node);
+        let mut script = Script::default();
+        script.request(self.healthy(0)).platform(action.lines);
+        script.request(self.restore.join(&target, self.leader())).request(self.healthy(1));
         PlanStep {
-            title: format!("Retire the {role} {}", node.name()),
-            text: format!("Stop it for good, and see that nothing starts or replaces it.{wait}"),
-            commands: vec![
-                Machines::service(node, "disable --now", server),
-                self.cli.point_at(&remaining.address),
-                self.cli.run(&format!("operator raft remove-peer {}", shell_quote(&id))),
-                self.cli.run(PEERS),
-            ],
-            check: format!("the list has {} without it", counted(self.machines.0.nodes.len() as u64, "voter")),
-            otherwise: "Repeat the removal, and stop no other node. If none leads, take the way back by the snapshot.".into(),
+            title: format!("Add new machine {}", node.index + 1),
+            text: action.text,
+            commands: script.finish(),
+            check: printed_done(),
+            otherwise: SEE_MISHAPS.into(),
             took_ms: Some(turn.took_ms),
         }
+    }
+
+    fn retire(&self, turn: &NodeTurn, node: &Node) -> PlanStep {
+        let mut script = Script::default();
+        script.request(self.healthy(1));
+        let role = if turn.led { "leader" } else { "standby" };
+        let title = if matches!(self.setting.platform, Platform::ScalingGroup(_)) {
+            format!("Retire {} old {role}", if turn.led { "the" } else { "an" })
+        } else {
+            script.request(format!("within 0 may_stop {}", self.commands.target(node)));
+            format!("Retire the {role} {}", self.name(node))
+        };
+        script.platform(self.commands.retire(node, Side::Old)).request(self.healthy(0));
+        PlanStep {
+            title,
+            text: "It stops for good, and is removed from Raft.".into(),
+            commands: script.finish(),
+            check: printed_done(),
+            otherwise: SEE_MISHAPS.into(),
+            took_ms: Some(turn.took_ms),
+        }
+    }
+
+    fn undo(&self, turn: &NodeTurn) -> PlanStep {
+        let old = self.setting.version(Side::Old);
+        let mut script = Script::default();
+        script.request(format!("within 10 leads {old}"));
+        let text = if turn.kind == TurnKind::Restart {
+            script.platform(self.commands.set_version(Side::Old).lines);
+            // The latest comes first, because it may be down.
+            for node in self.order().into_iter().rev() {
+                script.platform([self.take_back(node)]);
+            }
+            "It skips each node that has the old version, and refuses to go on once the new version leads."
+                .to_owned()
+        } else {
+            let action = self.commands.undo_replacement();
+            script.platform(action.lines);
+            action.text
+        };
+        PlanStep {
+            title: "Take the upgraded nodes back".into(),
+            text,
+            commands: script.request(self.healthy(0)).finish(),
+            check: printed_done(),
+            otherwise: format!(
+                "Leave that node stopped, and read its log {}. Touch no other node.",
+                self.commands.log()
+            ),
+            took_ms: Some(turn.took_ms),
+        }
+    }
+
+    /// A node that serves may stop only while all others do.
+    fn take_back(&self, node: &Node) -> String {
+        let target = self.commands.target(node);
+        let old = self.setting.version(Side::Old);
+        let mut lines = vec![
+            format!("within 10 leads {old}"),
+            format!("{{ ! has {target} sealed:false || {}; }}", self.healthy(0)),
+        ];
+        lines.extend(self.commands.restart(node, Side::Old, None));
+        lines.extend([
+            format!("within {} has {target} version:{old}", self.setting.wait_s),
+            format!("unseal {target}"),
+        ]);
+        format!("if ! has {target} version:{old}; then\n  {}\nfi", in_turn(lines).replace('\n', "\n  "))
     }
 }

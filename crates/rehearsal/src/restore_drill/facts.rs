@@ -18,6 +18,8 @@ pub struct DrillFacts {
     pub(super) former_names: BTreeMap<String, String>,
     pub(super) shares: Option<crate::copy::KeyShares>,
     pub(super) served: Option<Served>,
+    /// Whether the servers had external plugins.
+    pub(super) has_plugins: bool,
     pub not_restored: Option<NotRestored>,
 }
 

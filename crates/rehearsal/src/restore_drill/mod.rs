@@ -54,7 +54,7 @@ pub async fn restore_drill(
     plan: &RestoreDrill,
     progress: &dyn Progress,
 ) -> Result<DrillFacts> {
-    let mut facts = DrillFacts::default();
+    let mut facts = DrillFacts { has_plugins: sandbox.job.plugins.is_some(), ..DrillFacts::default() };
     let drilled = async {
         read_on_one_node(sandbox, plan, &mut facts, progress).await?;
         facts.served = Some(time_voters(sandbox, progress).await?);

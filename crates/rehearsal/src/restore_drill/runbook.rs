@@ -1,43 +1,63 @@
-//! Writes the steps that have restored the snapshot as a runbook, which needs only the server's own program.
+//! Writes the steps that have restored the snapshot as a runbook, in the commands of the team's platform.
 
 use super::facts::DrillFacts;
 use super::wording::time;
 use crate::copy::KeyShares;
-use crate::plan::commands::Cli;
-use crate::plan::rollback::{join_command, restore_steps};
-use vaultquake_model::{PlanStep, Product, RestoreReport, counted, utc_date};
+use crate::plan::platforms::{self, Setting, Side};
+use crate::plan::restore::Restore;
+use crate::plan::script::{Script, function};
+use crate::plan::shell::{define_functions, printed_done, set_variables};
+use vaultquake_model::platform::Platform;
+use vaultquake_model::{
+    CopyServer, PlanStep, PlannedCluster, PlannedNode, Product, RestoreReport, UpgradeMethod, counted,
+    utc_date,
+};
 
 pub const RUNBOOK: &str = "runbook.md";
+const SNAPSHOT_FILE: &str = "backup.snap";
+const LACKS: &str = r#"lacks() { ! has "$@"; }"#;
 
 /// `None` unless the voters have served.
-pub fn runbook(report: &RestoreReport, facts: &DrillFacts) -> Option<String> {
+pub fn runbook(report: &RestoreReport, facts: &DrillFacts, cluster: &PlannedCluster) -> Option<String> {
     let shares = facts.shares.as_ref()?;
-    let product = Product::from_title(&report.server.product)?;
+    let restore_ms = report.restore_ms?;
+    let mut kept = vec![
+        format!("the snapshot as `{SNAPSHOT_FILE}`"),
+        "your servers' configuration and certificates".into(),
+    ];
+    if facts.has_plugins {
+        kept.push("their plugins".into());
+    }
+    if !cluster.sealed_namespaces.is_empty() {
+        kept.push("the key shares of each sealed namespace".into());
+    }
+    let keys = if shares.are_for_recovery {
+        format!("{}, and the key of the seal, which they cannot replace", needed(shares))
+    } else {
+        needed(shares)
+    };
     let mut text = format!(
-        "# Restore this cluster from a snapshot\n\nOn {} these steps restored a snapshot to {} voters of {} \
-         {}. The servers needed {} for them.\n\nYou need the snapshot as `backup.snap`, your servers' \
-         configuration and certificates, and {}. Keep all that, and this page, outside the cluster.\n\n**A \
-         restored cluster revokes leases and rotates passwords in your databases and clouds.** In an \
-         emergency, make sure that the old nodes are off. **For an exercise, use machines that have no route \
-         to the old cluster,** and none to those services. An empty node that reaches the cluster can join \
-         it as a voter, or take the place of the node with the same `node_id`.\n",
+        "# Restore this cluster from a snapshot\n\nOn {} the requests of these steps restored a snapshot to {} voters \
+         of {} {}. The servers needed {} for them.\n\nYou need {}, and {keys}. Keep all that, and this page, outside \
+         the cluster.\n\n**A restored cluster revokes leases and rotates passwords in your databases and clouds.** In \
+         an emergency, make sure that the old nodes are off. **For an exercise, use machines that have no route to \
+         the old cluster,** and none to those services. An empty node that reaches the cluster can join it as a \
+         voter, or take the place of the node with the same `node_id`.\n\nPaste each block as a whole. It ends at its \
+         first failure.\n",
         utc_date(report.began_at),
         report.voters,
         report.server.product,
         report.server.version,
-        time(report.restore_ms?),
-        if shares.are_for_recovery {
-            "the key of the seal, which recovery keys cannot replace".to_owned()
-        } else {
-            needed(shares)
-        },
+        time(restore_ms),
+        kept.join(", "),
     );
-    for (number, PlanStep { title, text: step_text, commands, check, otherwise, .. }) in
-        (1..).zip(steps(product, shares))
-    {
-        text += &format!("\n{number}. {title}. {step_text}\n\n");
-        text.extend(commands.iter().map(|command| format!("       {}\n", command.line)));
-        text += &format!("\n   **Go on when** {check}. **If not:** {otherwise}\n");
+    let cluster = to_restore(cluster, report.voters.into());
+    for (number, step) in (1..).zip(steps(&cluster, &report.server, shares, restore_ms)?) {
+        let script = step.script().join("\n").replace("```", "` ` `");
+        let PlanStep { title, text: about, check, otherwise, .. } = step;
+        text += &format!(
+            "\n**{number}. {title}**\n\n{about}\n\n```sh\n{script}\n```\n\n**Go on when** {check}. **If not:** {otherwise}\n"
+        );
     }
     Some(text)
 }
@@ -47,103 +67,165 @@ fn needed(shares: &KeyShares) -> String {
     format!("{} of the old cluster's {}", shares.needed, counted(shares.issued as u64, kind))
 }
 
-fn steps(product: Product, shares: &KeyShares) -> Vec<PlanStep> {
-    const FIRST: &str = "ADDRESS_OF_THE_FIRST_NODE";
-    let (option, decode) = match product {
-        Product::Vault => (
-            r#"`enable_unauthenticated_access = ["generate-root"]` at the top level"#,
-            "operator generate-root -decode=ENCODED -otp=OTP",
-        ),
-        Product::OpenBao => (
-            "`disable_unauthed_generate_root_endpoints = false` in its listener",
-            // OpenBao's command needs a token even to decode.
-            "write -field=token sys/decode-token encoded_token=ENCODED otp=OTP",
-        ),
+/// New machines have other names than the lost ones, and an exercise must never get the names of production.
+fn to_restore(cluster: &PlannedCluster, voters: usize) -> PlannedCluster {
+    let cluster = PlannedCluster { method: UpgradeMethod::InPlace, admin_socket: None, ..cluster.clone() };
+    let unit = match &cluster.platform {
+        Some(Platform::Compose(_) | Platform::Kubernetes(_)) if !cluster.nodes.is_empty() => return cluster,
+        Some(Platform::Machines { unit }) => unit.clone(),
+        _ => None,
     };
-    let cli = Cli(product);
-    let keys = if shares.are_for_recovery { None } else { Some(needed(shares)) };
-    let [init, load, restart] = restore_steps(cli, "backup.snap", keys.as_deref());
-    let start = PlanStep {
-        title: "Start one empty node".into(),
+    let local_address = cluster.nodes.first().and_then(|node| node.local_address.clone());
+    let count = if cluster.nodes.is_empty() { voters } else { cluster.nodes.len() };
+    let node = |number| PlannedNode { local_address: local_address.clone(), ..PlannedNode::unnamed(number) };
+    PlannedCluster {
+        platform: Some(Platform::Machines { unit }),
+        nodes: (1..=count).map(node).collect(),
+        ..cluster
+    }
+}
+
+fn steps(
+    cluster: &PlannedCluster,
+    server: &CopyServer,
+    shares: &KeyShares,
+    restore_ms: f64,
+) -> Option<Vec<PlanStep>> {
+    let key_threshold = if shares.are_for_recovery { 0 } else { shares.needed };
+    let setting = Setting::new(cluster, [server, server], key_threshold, restore_ms);
+    let commands = platforms::commands(&setting)?;
+    let restore = Restore { setting: &setting, commands: &*commands };
+    let mut steps = vec![
+        stop_empty_nodes(&restore),
+        restore.load(SNAPSHOT_FILE),
+        restore.start(),
+        root_token(shares),
+        restore.join_others(),
+        restore.log_in_and_read(),
+        revoke(&restore),
+    ];
+    let functions = [restore.functions(), vec![LACKS.to_owned(), generate_root(shares)]].concat();
+    let functions = define_functions(&setting, &*commands, functions);
+    steps.splice(..0, [functions, set_variables(&setting, None)]);
+    Some(steps)
+}
+
+/// The checks keep the later steps from a cluster that has data.
+fn stop_empty_nodes(Restore { setting, commands }: &Restore) -> PlanStep {
+    let option = match setting.product(Side::Old) {
+        Product::Vault => r#"`enable_unauthenticated_access = ["generate-root"]` at the top level"#,
+        Product::OpenBao => "`disable_unauthed_generate_root_endpoints = false` in its listener",
+    };
+    let mut script = Script::default();
+    script.platform([format!("gzip -t <{SNAPSHOT_FILE}")]);
+    for line in
+        commands.for_each(&setting.nodes, &|target| format!("within 0 lacks {target} initialized:true"))
+    {
+        script.request(line);
+    }
+    let first = commands.target(&setting.nodes[0]);
+    script.request(format!("within {} has {first} initialized:false", setting.wait_s));
+    PlanStep {
+        title: "Deploy empty nodes, and stop them".into(),
         text: format!(
-            "Remove every `retry_join` from the configuration of the new nodes, so that none joins the old cluster. Their \
-             `api_addr` and `cluster_addr` must name the new machines. Create the folders and collectors of your audit \
-             devices. Current versions make a root token without another token only with {option}. Leave the other nodes off."
+            "Remove every `retry_join` that can find a node of the old cluster, and every `initialize` stanza. \
+             `api_addr` and `cluster_addr` must name the new nodes. Create the folders and collectors of your audit \
+             devices. Current versions make a root token without another token only with {option}. Then start the \
+             nodes with empty stores, and paste this."
         ),
-        commands: vec![cli.clear_overrides(), cli.point_at(FIRST), cli.run("status")],
-        check: "`Initialized` is `false`".into(),
-        otherwise: "Stop, because you have reached another cluster.".into(),
+        commands: script.platform(commands.close_to_clients()).platform(commands.stop_all()).finish(),
+        check: printed_done(),
+        otherwise:
+            "If a node is initialised, you have reached another cluster, or an `initialize` stanza is left. \
+                    Nothing has been stopped then."
+                .into(),
         took_ms: None,
-    };
-    let root_token = PlanStep {
+    }
+}
+
+/// The decoding is a request too, because the arguments of a program are not secret.
+fn generate_root(shares: &KeyShares) -> String {
+    let needed = shares.needed;
+    let body = format!(
+        r#"local node attempt number share progress
+node=$(leader) && attempt=$(on "$node" write -force -format=json sys/generate-root/attempt | fields) || return
+for number in $(seq {needed}); do
+  secret share "Key share $number of {needed} for the root token" || return
+  progress=$(printf %s "$share" | send "$node" write -format=json sys/generate-root/update \
+    nonce="$(sed -n 's/^nonce://p' <<<"$attempt")" key=- | fields)
+done
+TOKEN=$(printf '{{"encoded_token":"%s","otp":"%s"}}' "$(sed -n 's/^encoded_token://p' <<<"$progress")" \
+  "$(sed -n 's/^otp://p' <<<"$attempt")" | send "$node" write -field=token sys/decode-token -)"#
+    );
+    function("generate_root", [body])
+}
+
+fn root_token(shares: &KeyShares) -> PlanStep {
+    PlanStep {
         title: "Make a root token".into(),
         text: format!(
-            "The first command prints NONCE and OTP. Run the second with {}, each in a file `share` without a line end. \
-             The last run prints ENCODED.",
+            "This needs {}. If you have an operator's token from before the snapshot, run `secret TOKEN Token` \
+             instead.",
             needed(shares)
         ),
-        commands: [
-            "write -force -format=json sys/generate-root/attempt",
-            "write -format=json sys/generate-root/update nonce=NONCE key=@share",
-            decode,
-            "login",
-        ]
-        .map(|arguments| cli.run(arguments))
-        .into(),
-        check: "the login has succeeded".into(),
-        otherwise: "See that the node has the option of step 1.".into(),
+        commands: Script::default().request("generate_root").finish(),
+        check: printed_done(),
+        otherwise: "See that the node has the option of step 3. End an attempt that broke off with `on \"$(leader)\" \
+                    delete sys/generate-root/attempt`."
+            .into(),
         took_ms: None,
-    };
-    let joining = [cli.point_at("ADDRESS_OF_THIS_NODE"), join_command(cli, FIRST)].into_iter();
-    let join = PlanStep {
-        title: "Join each other node".into(),
-        text: format!(
-            "Start it with an empty data folder and without `retry_join`. Without TLS, leave the CA out. {}",
-            restart.text
-        ),
-        commands: joining
-            .chain(keys.map(|_| cli.run("operator unseal")))
-            .chain([cli.run("operator raft list-peers")])
-            .collect(),
-        check: "every node is a voter".into(),
-        otherwise: "Read the log of the node that is missing.".into(),
+    }
+}
+
+fn revoke(restore: &Restore) -> PlanStep {
+    let mut script = Script::default();
+    script.request("on \"$(leader)\" token revoke -self").platform(restore.commands.finish(Side::Old).lines);
+    PlanStep {
+        title: "Revoke the token".into(),
+        text: "Then remove the option of step 3. Put `retry_join` back only if it can find no node of the old cluster."
+            .into(),
+        commands: script.finish(),
+        check: printed_done(),
+        otherwise: "Repeat it, because a root token never expires.".into(),
         took_ms: None,
-    };
-    let finish = PlanStep {
-        title: "Revoke the root token".into(),
-        text: "Delete `share`, and remove the option of step 1. Put `retry_join` back only if it can find no node of the old cluster.".into(),
-        commands: vec![cli.run("token revoke -self")],
-        check: "the command has succeeded".into(),
-        otherwise: "Repeat it, because this token never expires.".into(),
-        took_ms: None,
-    };
-    vec![start, init, load, restart, root_token, join, finish]
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn written(product: &str, cluster: &PlannedCluster) -> Vec<PlanStep> {
+        let server = CopyServer { product: product.into(), version: "2.0.1".into() };
+        let shares = KeyShares { needed: 3, issued: 5, ..KeyShares::default() };
+        steps(&to_restore(cluster, 3), &server, &shares, 0.0).unwrap()
+    }
+
     #[test]
     fn each_program_is_directed_by_its_own_variables() {
-        for (product, prefix) in [(Product::Vault, "VAULT"), (Product::OpenBao, "BAO")] {
-            let steps = steps(product, &KeyShares::default());
-            let commands: String = steps[0].commands.iter().map(|command| &*command.line).collect();
-            assert!(commands.starts_with(&format!("unset {prefix}_AGENT_ADDR {prefix}_TOKEN")), "{commands}");
-            assert!(commands.contains(&format!("export {prefix}_ADDR=")), "{commands}");
-            assert_eq!(format!("{steps:?}").contains("VAULT_ADDR"), product == Product::Vault);
+        for (product, prefix) in [("Vault", "VAULT"), ("OpenBao", "BAO")] {
+            let functions = written(product, &PlannedCluster::default())[0].script().join("\n");
+            let variables =
+                format!("{prefix}_ADDR=$1 {prefix}_TOKEN=$TOKEN {prefix}_AGENT_ADDR= {prefix}_NAMESPACE= ");
+            assert!(functions.contains(&variables), "{functions}");
         }
     }
 
     #[test]
-    fn no_node_starts_with_the_retry_join_of_the_old_cluster() {
-        let steps = steps(Product::Vault, &KeyShares::default());
-        assert!(steps[0].text.starts_with("Remove every `retry_join`"));
-        let step_text = &steps
-            .iter()
-            .find(|step| step.commands.iter().any(|it| it.line.contains("raft join")))
-            .unwrap()
-            .text;
-        assert!(step_text.contains("without `retry_join`"), "{step_text}");
+    fn no_command_names_a_machine_of_production() {
+        let node = PlannedNode {
+            address: "https://prod-1:8200".into(),
+            ..PlannedNode::placeholder("prod-1".into())
+        };
+        let cluster = PlannedCluster { nodes: vec![node], ..PlannedCluster::default() };
+        assert!(!format!("{:?}", written("Vault", &cluster)).contains("prod-1"));
+    }
+
+    #[test]
+    fn no_node_is_stopped_before_all_are_known_to_be_empty() {
+        let step = &written("Vault", &PlannedCluster::default())[2];
+        assert!(step.text.starts_with("Remove every `retry_join`") && step.text.contains("`initialize`"));
+        let script = step.script().join("\n");
+        assert!(script.rfind("initialized:").unwrap() < script.find("systemctl stop").unwrap(), "{script}");
     }
 }

@@ -39,6 +39,7 @@ fn judged(change: impl FnOnce(&mut RestoreDrill, &mut DrillFacts)) -> RestoreRep
         newer_file: None,
     };
     let mut plan = RestoreDrill {
+        cluster: Default::default(),
         backups,
         previous: None,
         has_audit_log: false,
@@ -52,6 +53,7 @@ fn judged(change: impl FnOnce(&mut RestoreDrill, &mut DrillFacts)) -> RestoreRep
     };
     let names = [("logical/kv/", "secret/"), ("logical/cubby/", "cubbyhole/")];
     let mut facts = DrillFacts {
+        has_plugins: false,
         read: ReadBack { readable: 95, of_the_seal: 5, ..ReadBack::default() },
         names: names.map(|(folder, name)| (folder.to_owned(), name.to_owned())).into(),
         served: Some(Served { took_ms: 38e3, steps: Vec::new(), has_hung: false }),

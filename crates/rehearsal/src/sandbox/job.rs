@@ -168,6 +168,8 @@ pub struct RestoreDrill {
     pub previous: Option<PathBuf>,
     pub has_audit_log: bool,
     pub logged_writes: Option<LoggedWrites>,
+    /// The cluster for which the runbook is written.
+    pub cluster: PlannedCluster,
     pub rto: Option<Span>,
     pub rpo: Option<Span>,
     pub began_at: jiff::Timestamp,

@@ -116,6 +116,21 @@ pub fn judge_rehearsal(
     report
 }
 
+/// Judges a rehearsal again without what its record had against the upgrade, because `--ready` looks at the
+/// cluster's present state instead.
+pub fn forget_record(report: &mut RehearsalReport) {
+    let of_record =
+        report.plan.as_ref().map(|plan| plan.cluster.findings_of_record.clone()).unwrap_or_default();
+    let findings = &mut report.copy.findings;
+    if !findings.iter().any(|finding| of_record.contains(&finding.what)) {
+        return;
+    }
+    findings.retain(|finding| !of_record.contains(&finding.what));
+    let excuses = std::mem::take(&mut report.excuses);
+    conclude(report, Vec::new());
+    report.excuses = excuses;
+}
+
 /// `excused` is what the findings leave out or only mention, because the operator lets it pass.
 fn conclude(report: &mut RehearsalReport, excused: Vec<Observation>) {
     // Stable, so that findings of the same gravity keep their order.

@@ -2,6 +2,7 @@
 
 use super::findings::{Findings, listed};
 use super::redact::Names;
+use vaultquake_model::platform::Platform;
 use vaultquake_model::{
     CopyFinding, PlannedNode, RehearsalFacts, RehearsalReport, RollbackMethod, UpgradePlan, Verdict,
     WayBackRow,
@@ -80,10 +81,16 @@ fn way_back(plan: &mut UpgradePlan, row: &mut WayBackRow, lacks_snapshot: bool, 
 fn hide_names(UpgradePlan { cluster, procedure, .. }: &mut UpgradePlan, names: &Names) {
     cluster.name = None;
     procedure.cluster_id = None;
+    cluster.platform = cluster.platform.as_ref().map(Platform::without_names);
+    cluster.version_lines = None;
+    cluster.findings_of_record.clear();
     cluster.admin_socket = cluster.admin_socket.as_ref().map(|_| "/SOCKET".into());
     for (number, node) in (1..).zip(&mut cluster.nodes) {
         names.path(node.name());
         *node = PlannedNode { has_retry_join: node.has_retry_join, ..PlannedNode::unnamed(number) };
+    }
+    for path in &mut cluster.sealed_namespaces {
+        *path = names.path(path);
     }
     for rollback in &mut procedure.rollbacks {
         rollback.error = rollback.error.as_deref().map(|error| names.text(error));

@@ -55,8 +55,8 @@ pub(super) fn findings(from: &CopyServer, to: &CopyServer) -> Vec<CopyFinding> {
         );
         note(
             "On Kubernetes the pods get other labels: `openbao-active` instead of `vault-active`.",
-            "Change the selectors of the services before the leader is replaced, or they lose all their \
-             pods.",
+            "Give the new pods Vault's label through `server.extraLabels`, or the service `vault-active` loses all \
+             its pods. Do not patch the service, because `helm upgrade` undoes that.",
         );
     }
     if crosses(from, to, Product::Vault, [1, 20, 0]) {

@@ -23,7 +23,7 @@ pub enum Block {
     /// Names and values, side by side.
     Facts(Vec<(&'static str, String)>),
     Command(String),
-    /// Commands that are run one after the other.
+    /// The lines of one command, which is pasted as a whole.
     Script(Vec<String>),
     /// Lines of a journal or a log.
     Evidence(Vec<String>),

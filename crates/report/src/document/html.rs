@@ -57,15 +57,10 @@ fn block(part: &Block, label: &str) -> String {
         Block::Facts(facts) => tag("dl", "facts", &joined(facts, |it| tag("div", "", &fact(it)))),
         Block::Definitions(facts) => tag("dl", "environment", &joined(facts, fact)),
         Block::Command(command) => tag("pre", "command", &tag("code", "", &escape(command))),
-        Block::Script(lines) => tag(
-            "pre",
-            "command",
-            &lines
-                .iter()
-                .map(|line| tag("code", "", &escape(&sanitize::visible(line))))
-                .collect::<Vec<_>>()
-                .join("\n"),
-        ),
+        Block::Script(lines) => {
+            let lines: Vec<_> = lines.iter().map(|line| escape(&sanitize::visible(line))).collect();
+            tag("pre", "command", &tag("code", "", &lines.join("\n")))
+        }
         Block::Evidence(lines) => tag("pre", "", &escape(&lines.join("\n"))),
         Block::Svg(svg) => svg.clone(),
         Block::Chart { wide, narrow } => {

@@ -18,7 +18,7 @@ pub use storage_migration::{migration_html, migration_junit, migration_markdown,
 
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::Style::Strong;
-use crate::document::{self, Block, Format, banner, each, group, list};
+use crate::document::{self, Block, Format, Text, banner, each, group, list, with_code};
 use crate::number_format::{bytes, duration};
 use crate::twin::twin_lines;
 use topic::{TIME, word};
@@ -37,7 +37,7 @@ pub fn rehearsal_html(whole: &RehearsalReport) -> String {
     let clients = whole.clients.as_ref().map(clients::in_short).unwrap_or_default();
     let summary =
         summary(whole, Format::Html).unwrap_or(if clients.is_empty() { meaning } else { list(clients) });
-    let head = group![Lead.text(&report.headline), summary];
+    let head = group![Lead.text(headline(whole, Format::Html)), summary];
     let head = banner(report.verdict, word(report.verdict), title(whole).into(), head);
     let page = group![head, Block::Facts(about(report)), body(whole, Format::Html)];
     document::html::render(&format!("{}: {}", word(report.verdict), title(whole)), &page)
@@ -46,7 +46,7 @@ pub fn rehearsal_html(whole: &RehearsalReport) -> String {
 /// For a ticket or a pull request.
 pub fn rehearsal_markdown(whole: &RehearsalReport) -> String {
     let report = &whole.copy;
-    let headline = group![Lead.text(Strong.text(&report.headline)), summary(whole, Format::Markdown)];
+    let headline = group![Lead.text(headline(whole, Format::Markdown)), summary(whole, Format::Markdown)];
     let head = banner(report.verdict, &format!("{}:", word(report.verdict)), title(whole).into(), headline);
     let text = group![head, body(whole, Format::Markdown), Block::Facts(about(report))];
     document::markdown::render(
@@ -65,6 +65,18 @@ pub fn rehearsal_terminal(whole: &RehearsalReport, colour: bool) -> String {
         group![Lead.text(&report.headline), summary(whole, Format::Terminal)],
     );
     document::terminal::render(&group![head, body(whole, Format::Terminal)], colour)
+}
+
+/// In Markdown it is bold, unless it has names that are shown as code.
+fn headline(whole: &RehearsalReport, format: Format) -> Text {
+    let text = &whole.copy.headline;
+    if whole.plan.is_some() && text.contains('`') {
+        with_code(text, format)
+    } else if format == Format::Markdown {
+        Strong.text(text)
+    } else {
+        text.into()
+    }
 }
 
 fn summary(whole: &RehearsalReport, format: Format) -> Option<Block> {

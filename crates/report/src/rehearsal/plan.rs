@@ -10,6 +10,7 @@ use crate::document::terminal::fit;
 use crate::document::{Block, Format, Table, each, group, list, with_code};
 use crate::number_format::coarse_duration;
 use crate::twin::twin_lines;
+use vaultquake_model::platform::Platform;
 use vaultquake_model::{
     BalancerHandling, DifferenceRow, Effect, PlanStep, RehearsalReport, RollbackMethod, UpgradePlan, Verdict,
     counted,
@@ -36,7 +37,12 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
         .map(|finding| format!("First: {}", fit(&finding.what, FIRST_COLUMNS_MAX)))
         .collect();
     if instructions.steps.is_empty() {
-        lines.push("There are no steps yet, because the rehearsal did not get through them.".into());
+        lines.push(match plan.cluster.platform {
+            Some(Platform::Other(_)) => {
+                format!("There are no steps for your platform. {}", cost_if_known(plan))
+            }
+            _ => "There are no steps yet, because the rehearsal did not get through them.".into(),
+        });
     } else {
         let holders = match plan.procedure.key_threshold {
             0 => String::new(),
@@ -51,13 +57,17 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
         ));
     }
     if let Some((_, steps)) = instructions.rollbacks.iter().find(|(by, _)| *by == RollbackMethod::Snapshot) {
+        let snapshot = match instructions.snapshot_step {
+            0 => "your last snapshot".to_owned(),
+            step => format!("the snapshot of step {step}"),
+        };
         lines.push(format!(
-            "The way back from step {} on: the snapshot of step {}, in {}. It loses what was written since.",
+            "The way back from step {} on: {snapshot}, in {}. It loses what was written since.",
             instructions.leader_step(),
-            instructions.snapshot_step,
             total(steps),
         ));
     }
+    lines.extend(instructions.untried.iter().cloned());
     let unknown = changed(whole, |row| row.times_in_log == 0 && row.accepted.is_none());
     if let Some(changed) = Some(unknown).filter(|it| report.verdict == Verdict::Pass && !it.is_empty()) {
         lines.push(format!(
@@ -79,6 +89,10 @@ fn changed(whole: &RehearsalReport, is_shown: fn(&DifferenceRow) -> bool) -> Str
     let rows = whole.clients.iter().flat_map(|clients| &clients.differences);
     let changed = rows.filter(|row| row.access == Effect::Same && row.before.status < 400 && is_shown(row));
     changed.map(|row| &*row.request).collect::<Vec<_>>().join("; ")
+}
+
+fn cost_if_known(plan: &UpgradePlan) -> String {
+    if plan.outages.is_empty() { String::new() } else { cost(plan) }
 }
 
 fn cost(plan: &UpgradePlan) -> String {
@@ -109,10 +123,13 @@ fn cost(plan: &UpgradePlan) -> String {
 }
 
 pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
-    let fix_first = sections::against(whole, "Fix first").section(format);
+    let fix_first = fix_first(whole, format);
+    let cautions = list(plan.cluster.cautions.iter().map(|caution| with_code(caution, format)));
+    let cautions =
+        if plan.cluster.cautions.is_empty() { None } else { Some(Main.titled("Mind on the day", cautions)) };
     let twin = twin_lines(whole.twin.as_ref(), format);
     if format == Format::Terminal {
-        return group![fix_first, Block::Gap, twin];
+        return group![fix_first, cautions, Block::Gap, twin];
     }
     let has_steps = !plan.instructions.steps.is_empty();
     let ids = (1..).zip(&plan.cluster.nodes).map(|(number, node)| format!("n{number} is {}", node.name()));
@@ -123,11 +140,28 @@ pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) 
     group![
         fix_first,
         has_steps.then(|| Main.titled("What clients notice", of_clients(whole, plan, format))),
+        cautions,
         has_steps.then(|| Main.titled("Steps", of_upgrade(plan, format))),
+        has_steps.then(|| Main.titled("If the day goes wrong", mishaps(plan, format))),
         has_steps.then(|| Main.titled("The way back", way_back(whole, plan, format))),
         Main.titled("Notes and evidence", evidence),
         twin,
     ]
+}
+
+fn fix_first(whole: &RehearsalReport, format: Format) -> Option<Block> {
+    let mut topic = sections::against(whole, "Fix first");
+    for cell in topic.table.rows.iter_mut().flat_map(|row| &mut row.cells) {
+        *cell = with_code(&cell.unstyled(), format);
+    }
+    topic.section(format)
+}
+
+fn mishaps(plan: &UpgradePlan, format: Format) -> Block {
+    let item = |(mishap, action): &(String, String)| {
+        Strong.text(format!("{mishap}.")) + " " + with_code(action, format)
+    };
+    list(plan.instructions.mishaps.iter().map(item))
 }
 
 fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
@@ -181,10 +215,14 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
 }
 
 fn of_upgrade(plan: &UpgradePlan, format: Format) -> Block {
-    let legend = "Run the lines one by one, and replace the words in capitals. The rehearsal sent the requests of \
-                  these commands. For lines marked `not run`, and for each installation, it controlled its own \
-                  processes and files instead, so adapt those to your machines. No time includes an installation.";
-    group![Small.text(with_code(legend, format)), numbered("", &plan.instructions.steps, format)]
+    let legend = "Paste each block as a whole. It ends at its first failure. The rehearsal sent the requests of these \
+                  commands to its own processes, and did not run your platform. The times lack those of your \
+                  platform and of an installation.";
+    group![
+        Normal.text(with_code(&plan.instructions.warning, format)),
+        Small.text(legend),
+        numbered("", &plan.instructions.steps, format)
+    ]
 }
 
 fn numbered(prefix: &str, steps: &[PlanStep], format: Format) -> Block {
@@ -194,16 +232,12 @@ fn numbered(prefix: &str, steps: &[PlanStep], format: Format) -> Block {
             .filter(|ms| *ms >= 100.0)
             .map(|ms| format!(" ({})", coarse_duration(ms)))
             .unwrap_or_default();
-        let lines = step
-            .commands
-            .iter()
-            .map(|it| format!("{}{}", it.line, if it.was_run { "" } else { "  # not run" }));
         let check = Strong.text("Go on when") + with_code(&format!(" {}. ", step.check), format);
         Article.titled(
             with_code(&format!("{prefix}{number}. {}", step.title), format) + Muted.text(took),
             group![
                 Normal.text(with_code(&step.text, format)),
-                (!step.commands.is_empty()).then(|| Block::Script(lines.collect())),
+                (!step.commands.is_empty()).then(|| Block::Script(step.script())),
                 Normal.text(check + Strong.text("If not:") + " " + with_code(&step.otherwise, format)),
             ],
         )
@@ -214,13 +248,7 @@ fn way_back(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bloc
     let instructions = &plan.instructions;
     let leader_step = plan.instructions.leader_step();
     let undo = instructions.undo.as_ref().map(|step| {
-        let is_replaced = plan.cluster.method == vaultquake_model::UpgradeMethod::Replacement;
-        let text = format!(
-            "Step {} is the last that can be undone without loss, as long as the old version leads. Take the \
-             nodes back one by one{}. This was walked for the first node.",
-            leader_step - 1,
-            if is_replaced { ", and first add an old machine for each that has left" } else { "" },
-        );
+        let text = "As long as the old version leads, going back loses nothing. The rehearsal took the first node back.";
         Sub.titled(
             format!("Before step {leader_step}"),
             group![Normal.text(text), numbered("U", std::slice::from_ref(step), format)],

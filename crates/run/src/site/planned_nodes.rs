@@ -1,6 +1,6 @@
 //! The names by which a team knows its nodes, for the commands of a plan.
 
-use super::config::host_name;
+use super::config::{Stanza, host_name};
 use super::layout::{Layout, NodeLayout};
 use super::nodes::{scheme, store_path};
 use vaultquake_model::{PlannedNode, Scenario};
@@ -9,8 +9,8 @@ use vaultquake_model::{PlannedNode, Scenario};
 /// machine.
 ///
 /// `stated` has the team's texts before their gaps were filled; `None` if the hosts have just those. The
-/// scenario must have been placed.
-pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<PlannedNode> {
+/// scenario must have been placed. `services` are those of Compose.
+pub fn planned_nodes(scenario: &Scenario, stated: Option<String>, services: &[String]) -> Vec<PlannedNode> {
     let hosts = &scenario.deployment.hosts.listed;
     let count = scenario.blueprint.nodes.into();
     let of_hosts = || hosts.iter().flat_map(|host| &host.config).map(|file| &*file.text).collect();
@@ -22,6 +22,7 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<Planned
     for (node, NodeLayout { names, config, .. }) in
         nodes.iter_mut().zip(layout.into_iter().flat_map(|it| it.nodes))
     {
+        node.service = services.iter().find(|service| names.contains(service)).cloned();
         // It can be the balancer's.
         let advertised =
             config.api_addr().and_then(|url| host_name(&url)).filter(|name| names.contains(name));
@@ -33,14 +34,23 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>) -> Vec<Planned
             node.address = format!("{}://{in_url}:{port}", scheme(listener.body));
             node.host = host;
         }
+        node.local_address = config.api_listener().and_then(|listener| local_address(&listener, is_stated));
         node.raft_id = config.node_id().filter(is_stated);
         node.has_retry_join =
-            ["leader_api_addr", "auto_join"].iter().any(|key| !config.texts(key).is_empty());
+            ["leader_api_addr", "auto_join"].iter().any(|key| !config.joins(key).is_empty());
         store_path(&config)
             .filter(|path| path.starts_with('/') && is_stated(path))
             .inspect(|path| node.store.clone_from(path));
     }
     nodes
+}
+
+fn local_address(listener: &Stanza, is_stated: impl Fn(&String) -> bool) -> Option<String> {
+    let address = listener.address()?;
+    let port = address.port.unwrap_or(8200);
+    let host = if address.is_unspecified() { "127.0.0.1".to_owned() } else { address.host };
+    let is_known = host == "127.0.0.1" || is_stated(&host) && !host.contains(':');
+    if is_known { Some(format!("{}://{host}:{port}", scheme(listener.body))) } else { None }
 }
 
 /// `10.0.0.1` is no word of `10.0.0.11`.

@@ -32,6 +32,8 @@ pub struct AnsibleServer<'v> {
     pub peers: BTreeSet<String>,
     pub unread: Vec<UnreadFile>,
     pub role: Option<MissingRole<'v>>,
+    /// Whether a task runs it as a container.
+    pub is_in_container: bool,
 }
 
 /// A file that has a part of a configuration.
@@ -70,6 +72,7 @@ impl<'v> AnsibleServer<'v> {
             peers: Default::default(),
             unread: Default::default(),
             role: Default::default(),
+            is_in_container: false,
         }
     }
 
@@ -98,7 +101,7 @@ impl<'v> AnsibleServer<'v> {
         parts.retain(|part| is_read(&part.file.path));
         parts.sort_by_key(|part| &part.file.path);
         let task = visit.tasks.iter().find(|task| std::ptr::eq(*task, main.task))?;
-        let mut server = Self::new(host, task, main.exists);
+        let mut server = Self { is_in_container: container.is_some(), ..Self::new(host, task, main.exists) };
 
         let is_main = |part: &Part| std::ptr::eq(part.file, main);
         let is_settled = |part: &Part| {

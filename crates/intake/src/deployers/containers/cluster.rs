@@ -1,6 +1,6 @@
 //! Groups the servers of a stack into clusters, and gives each its facts.
 
-use super::container::Stack;
+use super::container::{Container, Stack};
 use super::server::ContainerServer;
 use super::{companions, route};
 use crate::deployed::Deployed;
@@ -8,6 +8,7 @@ use crate::lists::{connected, extend_new, grouped};
 use crate::operations::Trigger;
 use crate::server::Node;
 use crate::{Fact, FileRole};
+use vaultquake_model::platform::{ComposeProject, Platform};
 
 pub fn deployed(stack: &Stack) -> Vec<Deployed> {
     let running = stack.containers.iter().filter(|container| container.replicas.value() != Some(&0));
@@ -49,9 +50,26 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
         let others: Vec<_> = running.clone().filter(|other| !is_server(*other)).collect();
         others.iter().for_each(|other| companions::add(other, members, &mut deployed));
         route::add(members, &others, &mut deployed);
+        deployed.platform = Some(platform(members, &others, stack));
         deployed
     };
     clusters.iter().map(describe).collect()
+}
+
+fn platform(members: &[&ContainerServer], others: &[&Container], stack: &Stack) -> Platform {
+    if stack.compose_files.is_empty() {
+        return Platform::Other(stack.by.to_owned());
+    }
+    if members.iter().any(|server| server.container.replicas.value() != Some(&1)) {
+        return Platform::Other("a Compose service with several containers".to_owned());
+    }
+    let balancers = others.iter().filter(|other| route::is_balancer(other, members));
+    Platform::Compose(ComposeProject {
+        files: stack.compose_files.clone(),
+        services: members.iter().map(|server| server.container.names[0].clone()).collect(),
+        balancers: balancers.map(|balancer| balancer.names[0].clone()).collect(),
+        builds_image: members.iter().any(|server| server.image().is_built),
+    })
 }
 
 fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
@@ -70,7 +88,7 @@ fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
     deployed.facts.restarts = restarts.min_by_key(|restarts| restarts.value()).cloned().unwrap_or_default();
     deployed.facts.nodes = count(members);
     deployed.findings.extend(members.iter().find_map(|server| server.dev_mode()));
-    deployed.findings.extend(members.iter().find_map(|server| server.image_does_not_start()));
+    deployed.images = members.iter().map(|server| server.image()).collect();
     deployed.findings.extend(members.iter().find_map(|server| server.store_without_volume()));
     for server in members {
         server.started.add_to(&mut deployed);

@@ -52,6 +52,7 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
     Stack {
         by: if is_swarm { "a Swarm service" } else { "a Compose service" },
         environment: project.environment.clone(),
+        compose_files: if is_swarm { Vec::new() } else { project.given_files.clone() },
         is_on_one_machine: !is_swarm
             && project.services().all(|service| service.at("deploy.replicas").is_none()),
         containers: Budget::take(&project.files[0], SERVICES_MAX, "services", services.iter().map(container)),
@@ -74,6 +75,7 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
     let mut container = Container::new(name, &service.location, image);
     container.runs_as_root =
         matches!(service.text("user").and_then(|user| user.split(':').next()), Some("root" | "0"));
+    container.names_user = service.get("user").is_some();
     build(service, project, tree, &mut container);
     let words = |node: &Node| {
         node.as_text().map_or_else(|| node.items().iter().map(Node::plain_text).collect(), split)
@@ -239,6 +241,7 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
         }
         _ => restarts,
     };
+    container.has_memlock_limit = service.at("ulimits.memlock").is_some();
     let process = &mut container.process;
     process.supervisor.restart = container.restarts.known().map(|restarts| {
         let attempts =

@@ -16,6 +16,8 @@ pub struct Stack {
     pub by: &'static str,
     pub environment: Option<String>,
     pub is_on_one_machine: bool,
+    /// The arguments of `docker compose -f`. Empty if something else starts the containers.
+    pub compose_files: Vec<PathBuf>,
     pub containers: Vec<Container>,
     pub files: Vec<TakenFile>,
     pub unread: Vec<UnreadFile>,
@@ -41,6 +43,9 @@ pub struct Container {
     pub labels: Vec<Located<String>>,
     /// Whether it replaces the user of its image by root.
     pub runs_as_root: bool,
+    pub names_user: bool,
+    /// Whether it sets its own limit for locked memory.
+    pub has_memlock_limit: bool,
     /// Whether Docker or Consul checks its health.
     pub has_health_check: bool,
     /// The files that build its image or hold its variables.
@@ -72,6 +77,8 @@ impl Container {
             labels: Vec::new(),
             has_health_check: false,
             runs_as_root: false,
+            names_user: false,
+            has_memlock_limit: false,
             files: Vec::new(),
             uncertainty: None,
         }

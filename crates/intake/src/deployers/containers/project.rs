@@ -18,6 +18,8 @@ pub struct Project {
     pub environment: Option<String>,
     pub variables: Variables,
     pub files: Vec<PathBuf>,
+    /// The files that Compose is given. They refer to the others.
+    pub given_files: Vec<PathBuf>,
     /// Whether a file that it includes or extends is missing.
     pub is_incomplete: bool,
 }
@@ -87,8 +89,15 @@ impl Project {
         }
         variables.set("PWD", ".");
         let document = Node::empty_map(&base.location(1));
-        let mut project =
-            Self { document, environment: None, variables, files: Vec::new(), is_incomplete: false };
+        let given_files = [base].into_iter().chain(overriding).map(|source| source.file.clone()).collect();
+        let mut project = Self {
+            document,
+            environment: None,
+            variables,
+            files: Vec::new(),
+            given_files,
+            is_incomplete: false,
+        };
         for source in [base].into_iter().chain(overriding) {
             project.add(&source.file, tree);
         }

@@ -50,6 +50,14 @@ pub fn add(members: &[&ContainerServer], others: &[&Container], deployed: &mut D
     deployed.facts.route = route;
 }
 
+/// Whether it is an HAProxy or nginx whose file names a server.
+pub fn is_balancer(container: &Container, members: &[&ContainerServer]) -> bool {
+    container.image.machine.files.placed.iter().any(|(path, text)| {
+        is_read_by(container, path)
+            && members.iter().any(|server| server.container.is_named_in(&text.source.text))
+    })
+}
+
 /// Whether HAProxy or nginx reads a file at this path.
 fn is_read_by(container: &Container, path: &Path) -> bool {
     let words: Vec<_> = container

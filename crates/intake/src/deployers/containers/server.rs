@@ -7,7 +7,7 @@ use crate::deployers::hosts::started::{Started, is_configuration};
 use crate::operations::{Mode, mode};
 use crate::server::Node;
 use crate::shell::{Command, Shell, UNKNOWN, Unset, file_name, has_gap};
-use crate::{Code, Fact, Facts, FileRole, Finding, Harm, SHAMIR, ServerHost, release};
+use crate::{Code, Fact, Facts, FileRole, Finding, Harm, SHAMIR, ServerHost, ServerImage, release};
 use vaultquake_model::Product;
 
 pub struct ContainerServer<'c> {
@@ -184,34 +184,23 @@ impl<'c> ContainerServer<'c> {
         }
     }
 
-    pub fn image_does_not_start(&self) -> Option<Finding> {
-        let Container { image, process, files, .. } = self.container;
-        let is_built = files.iter().any(|file| file.taken_for == FileRole::Dockerfile);
+    pub fn image(&self) -> ServerImage {
+        let Container { image, process, files, location, .. } = self.container;
         let sets_capability = image.entrypoint == [ENTRYPOINT]
             && !self.container.runs_as_root
             && self.run.variables.unset != Unset::Unknown
             && self.run.variables.values.get("SKIP_SETCAP").is_none_or(String::is_empty);
-        if is_built {
-            return None;
+        ServerImage {
+            name: image.name.clone(),
+            location: location.clone(),
+            is_built: files.iter().any(|file| file.taken_for == FileRole::Dockerfile),
+            has_ipc_lock: !process.may_lack_mlock,
+            has_memlock_limit: self.container.has_memlock_limit,
+            sets_capability,
+            has_own_start: image.entrypoint != [ENTRYPOINT]
+                || image.command.first().is_some_and(|word| !["server", "vault"].contains(&&**word)),
+            names_user: self.container.names_user,
         }
-        let (_, tag) = image.name.split('@').next()?.rsplit_once("hashicorp/vault:")?;
-        let what = match tag {
-            "2.0.0" if sets_capability => {
-                "The entrypoint of hashicorp/vault:2.0.0 exits as its default user unless SKIP_SETCAP is set \
-                 (hashicorp/vault#31919; read, not run)."
-            }
-            "2.0.1" if process.may_lack_mlock => {
-                "The program in hashicorp/vault:2.0.1 does not start without the capability IPC_LOCK \
-                 (hashicorp/vault#31977; read, not run)."
-            }
-            _ => return None,
-        };
-        let found = Finding::of_harm(Code::ImageNeedsCapability, Harm::DoesNotStart, what);
-        Some(
-            found
-                .advising("Start one container of this service before you replace a node.")
-                .at([self.container.location.clone()]),
-        )
     }
 
     pub fn store_without_volume(&self) -> Option<Finding> {

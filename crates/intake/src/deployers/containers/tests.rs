@@ -199,11 +199,8 @@ fn two_releases_of_the_image_need_a_setting() {
         ("2.0.10", "", false),
     ] {
         let compose = THREE.replace("1.20.0", tag).replace("restart: always", setting);
-        let findings = one(&[("compose.yaml", &compose), ("conf/a.hcl", RAFT)]).findings;
-        assert_eq!(
-            findings.iter().any(|finding| finding.code == Code::ImageNeedsCapability),
-            fails,
-            "{tag} {setting}"
-        );
+        let images = one(&[("compose.yaml", &compose), ("conf/a.hcl", RAFT)]).images;
+        let code = images[0].failure(None, false).map(|finding| finding.code);
+        assert_eq!(code == Some(Code::ImageNeedsCapability), fails, "{tag} {setting}");
     }
 }

@@ -7,10 +7,12 @@ use super::repository;
 use crate::Source;
 use crate::budget::Budget;
 use crate::go_template::{ELLIPSIS, render, rewrite};
+use crate::platform::literal_name;
 use crate::tree::normalised;
 use crate::yaml_tree::Node;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use vaultquake_model::platform::Applier;
 
 const APPLICATIONS_MAX: usize = 1000;
 
@@ -32,6 +34,11 @@ pub fn application(application: &Object, files: &ReleaseFiles) -> Option<Bundle>
         .names
         .splice(..0, [application.name()].into_iter().chain(spec.text("destination.name")).map(Into::into));
     origin.command = format!("argocd app manifests {}", application.name().replace(ELLIPSIS, "NAME"));
+    origin.applier = Some(Applier::ArgoCd {
+        application: literal_name(application.name()),
+        namespace: application.namespace().and_then(literal_name),
+        syncs_itself: spec.at("syncPolicy.automated").is_some_and(|sync| sync.flag("enabled") != Some(false)),
+    });
     bundle.origins().for_each(|inner| inner.inherit(&origin, files));
     Some(bundle)
 }

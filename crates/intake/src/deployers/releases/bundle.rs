@@ -2,11 +2,13 @@
 
 use super::files::{self, File, ReleaseFiles};
 use crate::location::environment_in;
+use crate::platform::{chart_in_repository, literal_name};
 use crate::yaml_tree::Node;
 use crate::{Located, Source, SourceLocation};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use std::collections::HashSet;
 use std::path::PathBuf;
+use vaultquake_model::platform::{Applier, HelmRelease};
 
 pub const KUBECTL_GET: &str =
     "kubectl get statefulset,deployment,configmap,service,ingress,pdb,cronjob -o yaml";
@@ -83,6 +85,10 @@ pub struct Origin {
     pub gaps: Vec<Located<String>>,
     /// The command that prints it.
     pub command: String,
+    /// What applies it, if a file shows that.
+    pub applier: Option<Applier>,
+    /// The context of `kubectl` in which it is applied.
+    pub context: Option<String>,
 }
 
 impl Origin {
@@ -98,6 +104,8 @@ impl Origin {
             files: vec![location.file.clone()],
             gaps: Vec::new(),
             command: KUBECTL_GET.into(),
+            applier: None,
+            context: None,
         }
     }
 
@@ -111,6 +119,7 @@ impl Origin {
         self.unit.clone_from(&outer.unit);
         self.cluster.clone_from(&outer.cluster);
         self.command.clone_from(&outer.command);
+        self.applier.clone_from(&outer.applier);
         self.is_listed |= outer.is_listed;
         self.names.extend(outer.names.iter().cloned().chain(files.names(&outer.location.file)));
         self.files.extend_from_slice(&outer.files);
@@ -194,6 +203,19 @@ impl Install {
         origin: Origin,
     ) -> Self {
         Self { name: name.to_owned(), namespace: namespace.map(str::to_owned), chart, layers, origin }
+    }
+
+    /// Notes that it is a release of Helm, which no controller takes back.
+    pub fn by_helm(mut self, context: Option<&str>) -> Self {
+        let chart = match &self.chart {
+            Chart::Remote { name, repository, .. } => chart_in_repository(name, repository.as_deref()),
+            Chart::Local(_) => None,
+        };
+        let namespace = self.namespace.as_deref().and_then(literal_name);
+        self.origin.applier =
+            Some(Applier::Helm(HelmRelease { name: literal_name(&self.name), namespace, chart }));
+        self.origin.context = context.and_then(literal_name);
+        self
     }
 }
 

@@ -11,6 +11,7 @@ use crate::yaml_tree::{Node, Value};
 use crate::{Fact, Located, kubernetes, release};
 use std::path::Path;
 use vaultquake_model::Product;
+use vaultquake_model::platform::Applier;
 
 /// Parts of the addresses at which the makers publish their charts.
 const OFFICIAL: [&str; 5] = [
@@ -337,7 +338,10 @@ impl Opened {
             None => Chart::remote(name, repository, placed_text(pinned, "version")),
         };
         let layers = self.hidden.clone().map(Layer::Hidden).into_iter().chain(layers).collect();
-        Some(Install { chart, layers, ..self.install.clone() })
+        let mut install = Install { chart, layers, ..self.install.clone() };
+        // The values of a subchart have other keys in the release.
+        install.origin.applier.take_if(|applier| matches!(applier, Applier::Helm(_)));
+        Some(install)
     }
 }
 

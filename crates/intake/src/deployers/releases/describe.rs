@@ -9,6 +9,7 @@ use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::yaml_tree::Node;
 use crate::{Code, Configuration, Fact, Facts, FileRole, Harm, Source, operations};
+use vaultquake_model::platform::{Applier, Platform, StatefulSet};
 
 pub fn deployed(server: &HelmServer, found: &FoundReleases, files: &ReleaseFiles) -> Deployed {
     let origin = &server.origin;
@@ -102,7 +103,29 @@ pub fn deployed(server: &HelmServer, found: &FoundReleases, files: &ReleaseFiles
         is_copy && origin.unit.is_none() || is_for_tests || files.is_example(&start.file.path);
     deployed.location = origin.location.clone();
     deployed.environment.clone_from(&server.environment);
+    if let Some(Platform::Kubernetes(set)) = &mut deployed.platform {
+        add_applier(server, set);
+    }
     deployed
+}
+
+fn add_applier(server: &HelmServer, set: &mut StatefulSet) {
+    let origin = &server.origin;
+    set.context.clone_from(&origin.context);
+    match (&origin.applier, &server.form) {
+        // Only of the official charts is it known which value has the tag.
+        (Some(Applier::Helm(_)), Form::Object(_)) | (None, Form::Release(_)) => {
+            set.applier = Applier::Unknown
+        }
+        (Some(applier), _) => set.applier = applier.clone(),
+        (None, _) => {}
+    }
+    let has_own_name =
+        matches!(&server.form, Form::Release(it) if it.values.get("fullnameOverride").is_some());
+    if origin.is_loose && !has_own_name {
+        set.name = None;
+        set.headless_service = None;
+    }
 }
 
 fn taken_for(path: &std::path::Path, files: &ReleaseFiles) -> FileRole {

@@ -6,9 +6,11 @@ use super::kustomize::Kustomize;
 use super::{repository, transform};
 use crate::go_template::{ELLIPSIS, rewrite};
 use crate::kubernetes;
+use crate::platform::literal_name;
 use crate::tree::folder_of;
 use crate::yaml_tree::Node;
 use std::collections::HashMap;
+use vaultquake_model::platform::Applier;
 
 /// A longer value is no setting, and is not put in.
 const VARIABLE_MAX: usize = 4096;
@@ -96,6 +98,7 @@ impl Cluster<'_> {
         check_suspension(spec, &mut origin);
         origin.names.insert(0, unit.name().to_owned());
         origin.command = format!("flux build kustomization {} --path {path}", unit.name());
+        origin.applier = Some(applier(unit));
         bundle.origins().for_each(|inner| inner.inherit(&origin, self.files));
         Some(bundle)
     }
@@ -142,6 +145,7 @@ impl Cluster<'_> {
         };
         install.origin.command =
             helm_get(&install.name, spec.text("storageNamespace").or(release.namespace()));
+        install.origin.applier = Some(applier(release));
         check_suspension(spec, &mut install.origin);
         if spec.get("chart").or(spec.get("chartRef")).is_none() {
             install
@@ -228,6 +232,11 @@ impl Cluster<'_> {
         let remote = Chart::remote(spec.text("chart")?, spec.text("repo"), placed_text(spec, "version"));
         Some(Install::new(chart.name(), namespace, remote, layers, origin).into())
     }
+}
+
+fn applier(unit: &Object) -> Applier {
+    let namespace = unit.namespace().and_then(literal_name);
+    Applier::Flux { kind: unit.kind().to_lowercase(), name: literal_name(unit.name()), namespace }
 }
 
 fn check_suspension(spec: &Node, origin: &mut Origin) {

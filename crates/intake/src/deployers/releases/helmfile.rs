@@ -120,7 +120,9 @@ fn release(
     let alias = entry.text("chart")?.split('/').next();
     let repository = state.list("repositories").iter().find(|repository| repository.text("name") == alias);
     let chart = chart(&entry, repository.and_then(|repository| repository.text("url")), file, files);
-    Some(Install::new(entry.text("name").unwrap_or("vault"), entry.text("namespace"), chart, layers, origin))
+    let install =
+        Install::new(entry.text("name").unwrap_or("vault"), entry.text("namespace"), chart, layers, origin);
+    Some(install.by_helm(entry.text("kubeContext").or(state.text("helmDefaults.kubeContext"))))
 }
 
 fn chart(entry: &Node, repository: Option<&str>, file: &File, files: &ReleaseFiles) -> Chart {

@@ -13,6 +13,7 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
+use vaultquake_model::platform::{Applier, HelmRelease};
 
 const TOP_KEYS: [&str; 8] =
     ["global", "server", "injector", "ui", "csi", "serverTelemetry", "snapshotAgent", "extraObjects"];
@@ -275,6 +276,7 @@ fn server(bare: &Bare, base: Option<&Bare>) -> HelmServer {
     };
     let mut origin = Origin { is_loose: true, ..Origin::at(&bare.file.location()) };
     origin.command = format!("helm template {name} {chart}");
+    origin.applier = Some(Applier::Helm(HelmRelease::default()));
     for layer in layers() {
         origin.files.push(layer.file.source.file.clone());
         origin.command += &format!(" -f {}", layer.file.source.file.display());

@@ -186,6 +186,6 @@ impl Script<'_> {
             .path(chart)
             .filter(is_local)
             .map_or_else(|| Chart::remote(chart, repository, version), Chart::Local);
-        Some(Install::new(name, namespace, chart, layers, origin))
+        Some(Install::new(name, namespace, chart, layers, origin).by_helm(option("--kube-context")))
     }
 }

@@ -5,11 +5,13 @@ use super::machines::{self, Machines};
 use super::settings::Settings;
 use super::uncertainties::mark_uncertain;
 use super::{boot, edit_warnings, hazards, likeness, replacements};
-use crate::Tree;
 use crate::deployed::Deployed;
 use crate::lists::extend_new;
+use crate::platform::literal_name;
 use crate::terraform::Stack;
+use crate::{ImmutableField, Located, Tree};
 use std::collections::{BTreeMap, BTreeSet};
+use vaultquake_model::platform::{Platform, ScalingGroup};
 
 /// How the lines begin that are the same on all nodes of a cluster.
 const IDENTITY: [&str; 7] =
@@ -96,12 +98,41 @@ fn of_cluster<'s>(cluster: &[&MachineServer<'s>], links: &Links<'s>, stack: &Sta
             "only their configurations suggest that these machines make one cluster",
         );
     }
+    if all.iter().any(|machines| machines.is_group()) {
+        deployed.platform = Some(platform_of_groups(&all, stack));
+        let name = first.values.get("name").or(first.values.get("name_prefix"));
+        let name = name.map(|name| Located { value: name.written(), location: first.location.clone() });
+        deployed.immutable_fields.extend(name.map(|name| (ImmutableField::NameOfGroup, name)));
+    }
     hazards::add(&all, stack, &settings, &mut deployed);
     edit_warnings::add(&all, stack, &settings, &mut deployed);
     for group in resources {
         replacements::add(group, links, &settings, &mut deployed);
     }
     deployed
+}
+
+fn platform_of_groups(all: &[&Machines], stack: &Stack) -> Platform {
+    let [only] = all else { return Platform::Other("several groups of machines".to_owned()) };
+    let values = &only.resource.values;
+    if only.resource.kind != "aws_autoscaling_group" {
+        return Platform::Other(only.noun().to_owned());
+    }
+    let Some(reference) = values.get("launch_template.id").or(values.get("launch_template.name")) else {
+        return Platform::Other("an auto scaling group without a `launch_template`".to_owned());
+    };
+    let templates = stack.named_by(&reference, "aws_launch_template");
+    let size = |key| values.get(key)?.without_guesses()?.parsed();
+    let name = values.get("name").and_then(|name| name.without_guesses()?.text());
+    // Terragrunt, or a saved plan, does not tell how Terraform is run.
+    let root = if stack.entry.is_none() { only.resource.entry.file.parent() } else { None };
+    Platform::ScalingGroup(ScalingGroup {
+        name: name.as_deref().and_then(literal_name),
+        min_size: size("min_size"),
+        max_size: size("max_size"),
+        root: root.map(Into::into),
+        template: if let [template] = templates[..] { Some(template.address.to_string()) } else { None },
+    })
 }
 
 fn add_node(node: &Deployed, cluster: &mut Deployed) {

@@ -3,11 +3,13 @@
 use super::uncertainties::{leave_unread, mark_all_uncertain, mark_backup_uncertain, mark_uncertain};
 use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
+use crate::platform::{chart_in_repository, literal_name};
 use crate::terraform::{Resource, Stack, UNKNOWN, Uncertainty, Value, objects};
 use crate::yaml_tree::{self, Node};
 use crate::{Fact, FileRole, Tree};
 use std::path::Path;
 use vaultquake_model::Product;
+use vaultquake_model::platform::{self, Applier, Platform};
 
 const HIDDEN: &str = "some values of the release cannot be evaluated";
 
@@ -87,6 +89,13 @@ fn of_release(resource: &Resource, beside: &[Node], stack: &Stack, tree: &Tree) 
     };
     let mut deployed = kubernetes::of_release(&release, beside).ok()?;
     deployed.location = resource.entry.clone();
+    if let Some(Platform::Kubernetes(set)) = &mut deployed.platform {
+        set.applier = Applier::Helm(platform::HelmRelease {
+            name: arguments.text_at("name").as_deref().and_then(literal_name),
+            namespace: release.namespace.as_deref().and_then(literal_name),
+            chart: chart_in_repository(&chart, arguments.text_at("repository").as_deref()),
+        });
+    }
     if !layers.is_complete {
         mark_all_uncertain(&mut deployed, HIDDEN);
         leave_unread(&mut deployed, location, "some values of the release");

@@ -89,7 +89,11 @@ impl Values {
         let metadata = json!({ "labels": labels, "annotations": Value::from_iter(annotations) });
         let claims = self.claims().map(|name| {
             let class = format!("=server.{name}Storage.storageClass");
-            json!({ "metadata": { "name": name }, "spec": { "storageClassName": class } })
+            let size = self.or(&format!("server.{name}Storage.size"), "10Gi".into());
+            let mode = self.or(&format!("server.{name}Storage.accessMode"), "ReadWriteOnce".into());
+            let resources = json!({ "requests": { "storage": size } });
+            let spec = json!({ "storageClassName": class, "accessModes": [mode], "resources": resources });
+            json!({ "metadata": { "name": name }, "spec": spec })
         });
         let spec = json!({
             "serviceName": format!("{}-internal", self.full_name),

@@ -59,6 +59,24 @@ fn an_obstacle_counts_unless_it_is_accepted() {
 }
 
 #[test]
+fn without_its_record_a_rehearsal_keeps_every_other_finding() {
+    let obstacle = |what: &str| {
+        (what.to_owned(), CopyFinding { verdict: Fail, what: what.into(), advice: String::new() })
+    };
+    for (obstacles, verdict) in [(&["It is dead."][..], Pass), (&["It is dead.", "It has no volume."], Fail)]
+    {
+        let mut seen = client_facts(Vec::new());
+        seen.plan = planned(false, |_| {}).plan;
+        seen.plan.as_mut().unwrap().cluster.findings_of_record = vec!["It is dead.".into()];
+        seen.obstacles = obstacles.iter().copied().map(obstacle).collect();
+        let mut report = judge_rehearsal(&copy_facts(), &seen, &[], false);
+        super::super::forget_record(&mut report);
+        assert_eq!(report.copy.verdict, verdict);
+        assert!(!report.copy.headline.contains("dead"), "{}", report.copy.headline);
+    }
+}
+
+#[test]
 fn an_error_that_the_new_version_repeats_bars_go() {
     let judged = |message: &str, times| {
         let mut facts = copy_facts();

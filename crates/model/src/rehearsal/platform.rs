@@ -1,0 +1,132 @@
+//! What runs the servers of a team, with the names that the commands of a plan need.
+//!
+//! `None` stands for a name that the files do not tell. A plan has a variable for it.
+
+use serde::{Deserialize, Serialize};
+use std::path::PathBuf;
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Platform {
+    /// Machines with SSH and systemd. The unit has the name of the product, unless another is given.
+    Machines {
+        unit: Option<String>,
+    },
+    Compose(ComposeProject),
+    Kubernetes(StatefulSet),
+    ScalingGroup(ScalingGroup),
+    /// One for which there are no commands, as a noun phrase such as `a Nomad job`.
+    Other(String),
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ComposeProject {
+    /// The arguments of `-f`.
+    pub files: Vec<PathBuf>,
+    /// The services that run a server.
+    pub services: Vec<String>,
+    /// The services that pass the requests of clients on to them.
+    pub balancers: Vec<String>,
+    pub builds_image: bool,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct StatefulSet {
+    pub name: Option<String>,
+    pub namespace: Option<String>,
+    pub context: Option<String>,
+    /// The service that gives the pods their host names.
+    pub headless_service: Option<String>,
+    pub container: Option<String>,
+    pub image: Option<String>,
+    /// The names of its `volumeClaimTemplates`.
+    pub claims: Vec<String>,
+    pub applier: Applier,
+}
+
+/// What brings a change of the files to Kubernetes.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Applier {
+    /// A command that the files do not show.
+    #[default]
+    Unknown,
+    Kubectl,
+    Helm(HelmRelease),
+    ArgoCd {
+        application: Option<String>,
+        namespace: Option<String>,
+        syncs_itself: bool,
+    },
+    /// `kind` is `helmrelease` or `kustomization`.
+    Flux {
+        kind: String,
+        name: Option<String>,
+        namespace: Option<String>,
+    },
+}
+
+/// A release of an official chart.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct HelmRelease {
+    pub name: Option<String>,
+    pub namespace: Option<String>,
+    /// The name of the chart, and the URL of its repository.
+    pub chart: Option<(String, String)>,
+}
+
+/// An auto scaling group of AWS that Terraform manages.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct ScalingGroup {
+    pub name: Option<String>,
+    pub min_size: Option<u32>,
+    pub max_size: Option<u32>,
+    /// The folder of the root module.
+    pub root: Option<PathBuf>,
+    /// The address of the launch template in Terraform.
+    pub template: Option<String>,
+}
+
+/// Where the files name the version. A new reading has shown that an edit of just these lines changes it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct VersionLines {
+    /// The numbers that stand there now.
+    pub written: String,
+    pub lines: Vec<(PathBuf, usize)>,
+}
+
+impl Platform {
+    /// The same kind of platform, with none of the team's names.
+    pub fn without_names(&self) -> Self {
+        match self {
+            Self::Machines { .. } => Self::Machines { unit: None },
+            Self::Compose(project) => {
+                Self::Compose(ComposeProject { builds_image: project.builds_image, ..Default::default() })
+            }
+            Self::Kubernetes(set) => Self::Kubernetes(StatefulSet {
+                claims: set.claims.clone(),
+                applier: set.applier.without_names(),
+                ..StatefulSet::default()
+            }),
+            Self::ScalingGroup(ScalingGroup { min_size, max_size, .. }) => Self::ScalingGroup(ScalingGroup {
+                min_size: *min_size,
+                max_size: *max_size,
+                ..ScalingGroup::default()
+            }),
+            Self::Other(_) => self.clone(),
+        }
+    }
+}
+
+impl Applier {
+    fn without_names(&self) -> Self {
+        match self {
+            Self::Unknown | Self::Kubectl => self.clone(),
+            Self::Helm(_) => Self::Helm(HelmRelease::default()),
+            Self::ArgoCd { syncs_itself, .. } => {
+                Self::ArgoCd { application: None, namespace: None, syncs_itself: *syncs_itself }
+            }
+            Self::Flux { kind, .. } => Self::Flux { kind: kind.clone(), name: None, namespace: None },
+        }
+    }
+}

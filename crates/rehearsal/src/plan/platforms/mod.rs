@@ -1,0 +1,155 @@
+//! What each platform does to its nodes, as lines for a shell.
+
+mod compose;
+mod kubernetes;
+mod machines;
+mod scaling_group;
+mod setting;
+
+pub use setting::{Node, Setting, Side};
+
+use super::script::function;
+use vaultquake_model::platform::Platform;
+use vaultquake_model::{PlanStep, shell_quote};
+
+/// Lines for a shell, with the sentences that an operator needs for them.
+#[derive(Default)]
+pub struct Action {
+    pub text: String,
+    pub lines: Vec<String>,
+}
+
+pub trait Commands {
+    /// The word by which `on` knows the node.
+    fn target(&self, node: &Node) -> String;
+
+    /// `nodes`, which prints all targets, and `send TARGET ARGUMENTS`, which runs the server's program for one
+    /// with `TOKEN` and with its standard input. Any further functions are the platform's own.
+    fn functions(&self) -> Vec<String>;
+
+    /// The address at which the other nodes reach it.
+    fn peer_address(&self, node: &Node) -> String;
+
+    /// Checks that the later commands will find what they name.
+    fn preconditions(&self) -> Vec<String>;
+
+    /// Makes this the version of the nodes that start from now on. No running node restarts.
+    fn set_version(&self, side: Side) -> Action;
+
+    /// Stops the node, and starts it with this version after `pause`.
+    fn restart(&self, node: &Node, side: Side, pause: Option<String>) -> Vec<String>;
+
+    /// Adds a machine with the new version, and returns its target too.
+    fn add(&self, node: &Node) -> (Action, String) {
+        (Action::default(), self.target(node))
+    }
+
+    /// Ends a machine of this version for good, and removes it from Raft.
+    fn retire(&self, _node: &Node, _side: Side) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Removes new machines while the old version leads.
+    fn undo_replacement(&self) -> Action {
+        Action::default()
+    }
+
+    /// Leaves the platform and the files as they are on other days, with this version.
+    fn finish(&self, side: Side) -> Action;
+
+    /// Stops all nodes, which are to start again with the old version.
+    fn go_back(&self) -> Action;
+
+    /// Stops all nodes, and changes nothing else.
+    fn stop_all(&self) -> Vec<String>;
+
+    /// `None` if the stores stay with machines that are left.
+    fn put_stores_aside(&self) -> Option<Vec<String>>;
+
+    /// Keeps the clients from the first node while it is an empty cluster, which would refuse their tokens.
+    fn close_to_clients(&self) -> Vec<String>;
+    fn open_to_clients(&self) -> Vec<String>;
+
+    /// Starts only the first node, and returns its target too.
+    fn start_alone(&self) -> (Vec<String>, String);
+    fn stop_alone(&self) -> Vec<String>;
+    fn start_all(&self) -> Vec<String>;
+
+    /// A command for each of these nodes, from its target.
+    fn for_each(&self, nodes: &[Node], command: &dyn Fn(&str) -> String) -> Vec<String> {
+        nodes.iter().map(|node| command(&self.target(node))).collect()
+    }
+
+    /// A command that passes its standard input to the admin socket of each HAProxy.
+    fn haproxy_socket(&self, setting: &Setting) -> String {
+        let meaning = "A command that passes its input to the admin socket of each HAProxy";
+        setting.variables.command("HAPROXY_SOCKET", meaning)
+    }
+
+    /// The target through which the last step logs in.
+    fn target_of_clients(&self) -> String {
+        "\"$(leader)\"".to_owned()
+    }
+
+    /// How an operator reads the log of a node, as the end of a sentence.
+    fn log(&self) -> String;
+
+    /// The obvious command that would do harm, and its harm.
+    fn warning(&self) -> String;
+
+    /// Sentences on the commands that no test runs on a real platform.
+    fn untried(&self) -> Vec<String>;
+}
+
+/// `None` for a platform without commands.
+pub fn commands<'s>(setting: &'s Setting<'s>) -> Option<Box<dyn Commands + 's>> {
+    Some(match &setting.platform {
+        Platform::Machines { unit } => Box::new(machines::Machines { setting, unit: unit.as_deref() }),
+        Platform::Compose(project) => Box::new(compose::Compose { setting, project }),
+        Platform::Kubernetes(set) => Box::new(kubernetes::Kubernetes { setting, set }),
+        Platform::ScalingGroup(group) => Box::new(scaling_group::Group { setting, group }),
+        Platform::Other(_) => return None,
+    })
+}
+
+impl Action {
+    pub fn new(text: impl Into<String>, lines: Vec<String>) -> Self {
+        Self { text: text.into(), lines }
+    }
+
+    /// `None` if there is nothing to do.
+    pub fn into_step(self, title: &str, otherwise: &str) -> Option<PlanStep> {
+        if self.lines.is_empty() {
+            return None;
+        }
+        Some(PlanStep {
+            title: title.into(),
+            text: self.text,
+            commands: super::script::Script::default().platform(self.lines).finish(),
+            check: super::shell::printed_done(),
+            otherwise: otherwise.into(),
+            took_ms: None,
+        })
+    }
+}
+
+/// HAProxy reports an error only by its response.
+pub fn tell_haproxy(socket: &str) -> String {
+    let body = [
+        "local response".to_owned(),
+        format!("response=$(echo \"$1\" | {socket}) || return"),
+        "[ -z \"$response\" ] || { echo \"$response\" >&2; return 1; }".to_owned(),
+    ];
+    function("tell_haproxy", body)
+}
+
+fn list_nodes(targets: impl IntoIterator<Item = String>) -> String {
+    format!("nodes() {{ echo {}; }}", targets.into_iter().collect::<Vec<_>>().join(" "))
+}
+
+/// A script for `sh -c`, whose first argument is the folder of a store. It can be repeated.
+fn move_store() -> String {
+    shell_quote(
+        r#"cd "$1" && aside=$(mktemp -d upgraded.XXXXXX) && for part in raft vault.db; do [ ! -e $part ] || mv $part $aside || exit; done"#,
+    )
+}

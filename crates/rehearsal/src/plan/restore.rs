@@ -1,0 +1,209 @@
+//! The steps that turn stopped, empty nodes into the cluster of a snapshot. The way back of an upgrade and the
+//! runbook of a restore share them.
+
+use super::platforms::{Commands, Node, Setting, Side, tell_haproxy};
+use super::script::{Script, function};
+use super::shell::printed_done;
+use vaultquake_model::{PlanStep, counted, shell_quote};
+
+/// A large snapshot takes minutes to load.
+const LOADS_S: u64 = 900;
+
+/// A snapshot with other keys seals the node. With the same KMS, only the cluster's id changes.
+const RESTORED: &str =
+    r#"restored() { status "$1" | grep -E '^(sealed:true|cluster_id:)' | grep -vFx "$2"; }"#;
+
+const LOGS_IN: &str = r#"logs_in() {
+  local token
+  token=$(send "$1" write -field=token "$LOGIN_PATH" - <"$LOGIN_FILE") &&
+    TOKEN=$token on "$1" read "$SECRET_PATH" >/dev/null
+}"#;
+
+const OPEN_NAMESPACE: &str = r#"open_namespace() {
+  local share node
+  node=$(leader) || return
+  while [ "$(on "$node" read -field=sealed "$1/seal-status")" = true ]; do
+    secret share "A key share for $1" || return
+    printf %s "$share" | send "$node" write "$1/unseal" key=- >/dev/null || return
+  done
+  [ "$(on "$node" read -field=sealed "$1/seal-status")" = false ]
+}"#;
+
+pub struct Restore<'r> {
+    pub setting: &'r Setting<'r>,
+    pub commands: &'r dyn Commands,
+}
+
+impl Restore<'_> {
+    /// Those that these steps need beside the shared ones.
+    pub fn functions(&self) -> Vec<String> {
+        let cluster = self.setting.cluster;
+        let mut functions = vec![RESTORED.to_owned(), LOGS_IN.to_owned(), self.join_function()];
+        if !cluster.sealed_namespaces.is_empty() {
+            functions.push(OPEN_NAMESPACE.to_owned());
+        }
+        if cluster.admin_socket.is_some() {
+            functions.push(tell_haproxy(&self.commands.haproxy_socket(self.setting)));
+        }
+        functions
+    }
+
+    /// A `retry_join` gets some time, but it may name no node that runs.
+    fn join_function(&self) -> String {
+        let setting = self.setting;
+        let has_retry_join = setting.nodes.iter().any(|node| node.planned.has_retry_join);
+        let patience = if has_retry_join { 20 } else { 0 };
+        let ca = if setting.may_use_tls() {
+            let meaning = "The file with the CA of the nodes, where their program runs";
+            format!(" -leader-ca-cert=@{}", setting.variables.word("CA_FILE", meaning))
+        } else {
+            String::new()
+        };
+        let body = [
+            format!("within {} has \"$1\" storage_type:raft || return", setting.wait_s),
+            format!("within {patience} has \"$1\" initialized:true 2>/dev/null ||"),
+            format!("  on \"$1\" operator raft join{ca} \"$2\""),
+        ];
+        function("join_to", body)
+    }
+
+    /// The line that joins an empty node to the cluster of this one, and unseals it.
+    pub fn join(&self, target: &str, leader: &Node) -> String {
+        format!("join_to {target} {} && unseal {target}", self.commands.peer_address(leader))
+    }
+
+    /// What [`vaultquake_cluster::bootstrap::restore::restore`] does to an empty node.
+    pub fn load(&self, file: &str) -> PlanStep {
+        let wait = self.setting.wait_s;
+        let (start, first) = self.commands.start_alone();
+        let has_shares = self.setting.key_threshold > 0;
+        let shares = if has_shares { "key" } else { "recovery" };
+        let mut script = Script::default();
+        script
+            .platform(start)
+            .request(format!("within {wait} has {first} initialized:false"))
+            .request(format!("within 0 has {first} version:{}", self.setting.version(Side::Old)))
+            .request(format!("init=$(on {first} operator init -{shares}-shares=1 -{shares}-threshold=1)"))
+            .request("temporary=$(sed -n 's/^Initial Root Token: //p' <<<\"$init\")");
+        if has_shares {
+            script.request(format!(
+                "sed -n 's/^Unseal Key 1: //p' <<<\"$init\" | tr -d '\\n' | send {first} write sys/unseal key=- >/dev/null"
+            ));
+        }
+        script
+            .request(format!("TOKEN=$temporary within {wait} on {first} token lookup"))
+            .request(format!("empty=$(status {first} | grep ^cluster_id:)"))
+            .request(format!(
+                "TOKEN=$temporary send {first} operator raft snapshot restore -force /dev/stdin <{file}"
+            ))
+            .request(format!("within {LOADS_S} restored {first} \"$empty\""));
+        PlanStep {
+            title: "Load the snapshot into the first node".into(),
+            text: "It starts alone, where no client reaches it, and gets keys that last only until the snapshot is in. \
+                   A large snapshot needs a longer `VAULT_CLIENT_TIMEOUT`, and in the listener a longer \
+                   `http_read_timeout` and `max_request_duration`."
+                .into(),
+            commands: script.finish(),
+            check: printed_done(),
+            otherwise: format!(
+                "If the node is initialised at its start, it has kept its store or joined another cluster. Stop it \
+                 with `{}`, empty its data folder, and paste this again.",
+                self.commands.stop_alone().join(" && ")
+            ),
+            took_ms: None,
+        }
+    }
+
+    pub fn start(&self) -> PlanStep {
+        let (_, first) = self.commands.start_alone();
+        let mut script = Script::default();
+        script
+            .platform(self.commands.stop_alone())
+            .platform(self.commands.start_all())
+            .request(format!("unseal {first}"))
+            .request(format!("within {} has {first} is_self:true", self.setting.wait_s));
+        PlanStep {
+            title: "Start the nodes".into(),
+            text: match self.setting.key_threshold {
+                0 => "The first one unseals itself, and leads.".into(),
+                shares => {
+                    format!("The first one needs {} of the cluster.", counted(shares as u64, "key share"))
+                }
+            },
+            commands: script.finish(),
+            check: printed_done(),
+            otherwise: format!(
+                "Read its log {}. The keys or the seal must be those of the snapshot.",
+                self.commands.log()
+            ),
+            took_ms: None,
+        }
+    }
+
+    /// It needs a token.
+    pub fn join_others(&self) -> PlanStep {
+        let Setting { upgraded_nodes: nodes, wait_s, .. } = self.setting;
+        let mut script = Script::default();
+        script.request(format!("within {wait_s} on \"$(leader)\" token lookup"));
+        self.open_namespaces(&mut script);
+        script.platform(self.commands.open_to_clients());
+        for line in self.commands.for_each(&nodes[1..], &|target| self.join(target, &nodes[0])) {
+            script.request(line);
+        }
+        script.request(format!("within {wait_s} healthy {}", nodes.len()));
+        PlanStep {
+            title: "Let the clients in, and join the other nodes".into(),
+            text: if self.setting.key_threshold > 0 {
+                "Each node needs the key shares once it has found the leader, and stays sealed for some seconds \
+                 after the last."
+                    .into()
+            } else {
+                String::new()
+            },
+            commands: script.finish(),
+            check: printed_done(),
+            otherwise: format!(
+                "Read the log of the node that is missing {}, and paste this again.",
+                self.commands.log()
+            ),
+            took_ms: None,
+        }
+    }
+
+    /// A namespace with its own seal closes once no node runs that has it open.
+    pub fn open_namespaces(&self, script: &mut Script) {
+        for path in &self.setting.cluster.sealed_namespaces {
+            let (parent, name) = path.split_at(path.rfind('/').map_or(0, |slash| slash + 1));
+            script.request(format!(
+                "open_namespace {}",
+                shell_quote(&format!("{parent}sys/namespaces/{name}"))
+            ));
+        }
+    }
+
+    /// A failed login is not repeated, because that can lock the user out.
+    pub fn log_in(&self, script: &mut Script) {
+        let variables = &self.setting.variables;
+        variables.word("LOGIN_PATH", "Where an application logs in, such as auth/approle/login");
+        variables.word("LOGIN_FILE", "A file with the JSON of that login");
+        variables.word("SECRET_PATH", "A secret that it may read, such as secret/data/shop");
+        let target = self.commands.target_of_clients();
+        script
+            .request(format!("within {} has {target} sealed:false", self.setting.wait_s))
+            .request(format!("logs_in {target}"));
+    }
+
+    pub fn log_in_and_read(&self) -> PlanStep {
+        let mut script = Script::default();
+        self.open_namespaces(&mut script);
+        self.log_in(&mut script);
+        PlanStep {
+            title: "Log in and read".into(),
+            text: "This does what an application does, and prints no secret.".into(),
+            commands: script.finish(),
+            check: printed_done(),
+            otherwise: "Your applications may fail too. Read the error and the log of the leader.".into(),
+            took_ms: None,
+        }
+    }
+}
