@@ -15,6 +15,7 @@ mod differences;
 mod docker;
 mod explore;
 mod field;
+mod following;
 mod group;
 mod harness;
 mod hosted_balancer;
@@ -84,6 +85,7 @@ const ON_A_CALM_MACHINE: Groups = &[
     ("config_service", config_service::run_all),
     ("live", live::run_on_a_calm_machine),
     ("twin", twin::run_on_a_calm_machine),
+    ("following", following::run_all),
     ("vault", vault::run_on_a_calm_machine),
 ];
 

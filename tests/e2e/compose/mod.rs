@@ -3,6 +3,8 @@
 
 mod leader_kill;
 
+pub use leader_kill::engine;
+
 use crate::group::Group;
 use libtest_mimic::Failed;
 use std::process::{Command, Output};
