@@ -43,6 +43,7 @@ mod terraform;
 mod traefik;
 mod tree;
 mod upgrade;
+mod upgrade_notes;
 mod upkeep;
 mod yaml_tree;
 
@@ -57,9 +58,8 @@ pub use source::Source;
 pub use stated::{PromisesFile, is_promises_file, promises_schema, read_promises};
 pub use survey::{IntakeError, Survey, describe, names_files, survey, survey_upgraded, survey_with};
 use tree::Tree;
-pub use upgrade::{
-    HazardScope, ImmutableField, UpgradeHazard, edits_of_version, refused_change, version_lines,
-};
+pub use upgrade::{edits_of_version, refused_change, version_lines};
+pub use upgrade_notes::{HazardScope, ImmutableField, UpgradeHazard};
 pub use upkeep::{Rotation, Upkeep};
 pub use vaultquake_configcheck::location::{Located, SourceLocation};
 pub use vaultquake_configcheck::{Code, Event, Finding, Harm};

@@ -46,7 +46,8 @@ pub struct OperationNotes {
     pub(crate) edit_warnings: Vec<EditWarning>,
     /// Where a StatefulSet is told to delete the claims of the pods that it scales away.
     pub(crate) claims_deleted_when_scaled: Option<SourceLocation>,
-    /// The image of pods that a service for the leader cannot find, whether or not the files show its clients.
+    /// The image of pods that a service for the leader cannot find, whether or not the files show its
+    /// clients.
     pub(crate) image_without_label: Option<SourceLocation>,
 }
 

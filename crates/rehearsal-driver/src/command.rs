@@ -110,7 +110,8 @@ impl<'o> Inputs<'o> {
         planned.run_in_sandbox(&options.out, Task::Restore(Box::new(drill)))
     }
 
-    /// The drill needs none of the team's surroundings. If no twin has them, the runbook has variables instead.
+    /// The drill needs none of the team's surroundings. If no twin has them, the runbook has variables
+    /// instead.
     fn cluster_of_runbook(&self, server: &Installed) -> PlannedCluster {
         let cluster = planned_cluster(&self.sources);
         let placed = || {

@@ -1,4 +1,5 @@
-//! What the team's files have against an upgrade. The rules of `assess` run on them as they will be afterwards.
+//! What the team's files have against an upgrade. The rules of `assess` run on them as they will be
+//! afterwards.
 
 use super::obstacles::{Obstacle, obstacle};
 use std::collections::BTreeSet;

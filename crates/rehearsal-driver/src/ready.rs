@@ -1,5 +1,5 @@
-//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin or to go
-//! on. It sends only GET.
+//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin or to
+//! go on. It sends only GET.
 
 use super::obstacles::{Obstacle, is_other_version, obstacle, obstacles};
 use serde_json::{Value, json};
@@ -21,8 +21,8 @@ use vaultquake_model::error::{Context, Result};
 use vaultquake_model::platform::Platform;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    Acceptance, PlannedCluster, PlannedNode, RehearsalReport, ResourceKind, Seen, UpgradeMethod, UpgradePlan,
-    UpgradeReport, bail, enterprise_edition,
+    Acceptance, PlannedCluster, PlannedNode, Provenance, RehearsalReport, ResourceKind, Seen, UpgradeMethod,
+    UpgradePlan, UpgradeReport, bail, enterprise_edition,
 };
 use vaultquake_rehearsal::plan::write_instructions;
 use vaultquake_rehearsal::verdict::forget_record;
@@ -51,7 +51,7 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
     found.extend(obstacles(&today.record, &versions));
     found.extend(name_leader(&mut plan.cluster, &today));
     found.extend(mark_upgraded(&mut plan.cluster, &today, &sheet.copy.to.version));
-    found.extend(of_earlier_release(&plan.cluster));
+    found.extend(of_earlier_release(&plan.cluster, sheet.twin.as_ref()));
     found.retain(|(name, _)| !accepted.iter().any(|entry| entry.what.names_obstacle(name)));
     let certificates = today.record.certificates.iter();
     for (what, _) in certificates.filter_map(|certificate| certificate.ending(today.record.collected_at)) {
@@ -134,14 +134,15 @@ fn mark_upgraded(cluster: &mut PlannedCluster, today: &Today, new: &str) -> Opti
     for id in upgraded {
         let address = today.servers[id]["address"].as_str().and_then(Address::parse);
         let of_raft = address.map(|address| PlannedNode::placeholder(address.host));
-        let is_its = |node: &&mut PlannedNode| {
-            node.name() == id
-                || of_raft.as_ref().is_some_and(|of_raft| {
-                    of_raft.host == node.host || of_raft.pod().is_some() && of_raft.pod() == node.pod()
-                })
+        let has_its_address = |node: &PlannedNode| {
+            of_raft.as_ref().is_some_and(|of_raft| {
+                let is_its_pod = of_raft.pod().is_some() && of_raft.pod() == node.pod();
+                of_raft.host == node.host || cluster.method == UpgradeMethod::Pods && is_its_pod
+            })
         };
-        match cluster.nodes.iter_mut().find(is_its) {
-            Some(node) => node.is_upgraded = true,
+        let by_id = cluster.nodes.iter().position(|node| node.name() == id);
+        match by_id.or_else(|| cluster.nodes.iter().position(has_its_address)) {
+            Some(index) => cluster.nodes[index].is_upgraded = true,
             None => unknown = Some(id),
         }
     }
@@ -167,12 +168,14 @@ fn mark_replaced(cluster: &mut PlannedCluster, today: &Today, upgraded: &[&str])
 }
 
 /// Such a plan does not say on which platform it is, and was not compared with the rules.
-fn of_earlier_release(cluster: &PlannedCluster) -> Option<Obstacle> {
+fn of_earlier_release(cluster: &PlannedCluster, twin: Option<&Provenance>) -> Option<Obstacle> {
     if cluster.platform.is_some() {
         return None;
     }
     let what = "This plan was made before Vaultquake read platforms.".to_owned();
-    Some(if cluster.method == UpgradeMethod::InPlace {
+    // These stored words are all that such a plan has of its containers.
+    let has_image = twin.iter().flat_map(|twin| &twin.stand_ins).any(|part| part.contains("for your image"));
+    Some(if cluster.method == UpgradeMethod::InPlace && !has_image {
         obstacle("", Pass, what, "Its steps are for machines with systemd. For containers, rehearse again.")
     } else {
         obstacle("platform", Inconclusive, what, "Rehearse again, because it may have missed a risk.")
@@ -299,6 +302,14 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     let voters: Vec<_> = record.voters().map(|voter| &*voter.id).collect();
     if voters.is_empty() {
         found.push(unread("voters"));
+    } else if has_new_ids && voters.len() == nodes.len() + 1 {
+        let what = "A new machine has joined, and no old one has left for it.".to_owned();
+        found.push(obstacle(
+            "voters",
+            Inconclusive,
+            what,
+            "Retire an old one with the next step, and ask again.",
+        ));
     } else if voters.len() != nodes.len()
         || !has_new_ids && nodes.iter().flat_map(|node| &node.raft_id).any(|id| !voters.contains(&&**id))
     {
@@ -371,6 +382,43 @@ mod tests {
         };
         assert_eq!([["x", "b"], ["x", "c"]].map(named), [(None, 1); 2]);
         assert_eq!([["x", "d"], ["NODE_1", "NODE_2"]].map(named), [(Some(Inconclusive), 0), (Some(Pass), 0)]);
+    }
+
+    #[test]
+    fn an_upgraded_node_is_known_by_its_id_or_its_whole_name() {
+        let mut record = Record::parse("sound.yaml".as_ref(), Record::EXAMPLE).unwrap();
+        record.members[1].version = Some("9.0.0".into());
+        let id = record.members[1].id.clone();
+        let marked = |address: &str| {
+            let servers = json!({ &id: { "address": address } });
+            let today = Today {
+                record: record.clone(),
+                servers,
+                cluster_id: Value::Null,
+                leader: Value::Null,
+                mount_tables: Default::default(),
+            };
+            let nodes =
+                ["vault.a.corp", "vault.b.corp"].map(|host| PlannedNode::placeholder(host.into())).into();
+            let mut cluster = PlannedCluster { nodes, ..Default::default() };
+            let is_unknown = mark_upgraded(&mut cluster, &today, "9.0.0").is_some();
+            (cluster.nodes.iter().position(|node| node.is_upgraded), is_unknown)
+        };
+        assert_eq!(["vault.b.corp:8201", "vault.c.corp:8201"].map(marked), [(Some(1), false), (None, true)]);
+    }
+
+    #[test]
+    fn a_plan_of_an_earlier_release_is_ready_only_for_machines() {
+        let verdict = |method, stand_in: &str| {
+            let twin = Provenance { stand_ins: vec![stand_in.into()], ..Default::default() };
+            of_earlier_release(&PlannedCluster { method, ..Default::default() }, Some(&twin))
+                .unwrap()
+                .1
+                .verdict
+        };
+        assert_eq!(verdict(UpgradeMethod::InPlace, "made-up data"), Pass);
+        assert_eq!(verdict(UpgradeMethod::InPlace, "the server's program for your image"), Inconclusive);
+        assert_eq!(verdict(UpgradeMethod::Pods, "made-up data"), Inconclusive);
     }
 
     #[test]

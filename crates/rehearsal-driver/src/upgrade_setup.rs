@@ -85,7 +85,8 @@ impl Upgrade<'_> {
         Ok(Some(next.map_err(|error| error.why.replacen("--like: ", "", 1))?))
     }
 
-    /// Adds what is known before the run to bar GO, and says so at once. Returns the cluster without its nodes.
+    /// Adds what is known before the run to bar GO, and says so at once. Returns the cluster without its
+    /// nodes.
     fn review(
         &self,
         run: &RunPlan,

@@ -10,6 +10,7 @@ use vaultquake_client::{Client, Endpoint, Response, TlsMaterial};
 
 const EVERY: Duration = Duration::from_millis(100);
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
+const STANDBY_LAG_MAX: Duration = Duration::from_secs(2);
 const SERVES_WITHIN: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
@@ -107,8 +108,10 @@ impl Clients {
         times.windows(2).map(|pair| pair[1].saturating_duration_since(pair[0])).max().unwrap()
     }
 
-    /// The number of the writes that were acknowledged before then, and of those among them that are gone.
+    /// The number of the writes that were acknowledged before then, and of those among them that are gone. A
+    /// standby of OpenBao lists from its own store, so it first gets time to catch up.
     pub fn written_and_lost(&self, before: Instant) -> (usize, usize) {
+        std::thread::sleep(STANDBY_LAG_MAX);
         let listed = self.request(Method::GET, "secret/writes?list=true", None);
         let stored: BTreeSet<_> =
             listed["data"]["keys"].as_array().unwrap().iter().filter_map(Value::as_str).collect();

@@ -25,7 +25,9 @@ pub fn run_all(group: &mut Group) {
     let trial = |platform: &'static str| {
         group.trial(platform, || has_namespaces().and_then(|()| engine()), move |()| follow(platform))
     };
-    let mut trials = group.only_weekly(vec![trial("compose"), trial("systemd")], &["systemd"]);
+    let weekly = ["compose-auto-unseal", "systemd"];
+    let trials = ["compose"].into_iter().chain(weekly).map(trial).collect();
+    let mut trials = group.only_weekly(trials, &weekly);
     // The charts are not part of this project.
     if std::env::var_os("VAULTQUAKE_CHARTS").is_some() {
         trials.push(trial("helm"));
@@ -70,7 +72,10 @@ impl Cluster {
             let lines = init.lines().filter(move |line| line.starts_with(label));
             lines.filter_map(|line| Some(line.split_once(": ")?.1.to_owned()))
         };
-        Secrets { token: values("Initial Root Token").collect(), shares: values("Unseal Key").collect() }
+        Secrets {
+            token: values("Initial Root Token").collect(),
+            shares: values("Unseal Key").chain(values("Recovery Key")).collect(),
+        }
     }
 
     fn variables(&self) -> Vec<(String, String)> {
@@ -146,6 +151,9 @@ fn follow(platform: &str) -> Result<(), Failed> {
     for block in blocks(&page, "").iter().take(2).chain(&blocks(&page, "S")) {
         shell.follow(block);
     }
+    for block in &blocks(&page, "S")[1..3] {
+        assert!(!shell.paste(block).0, "{} has run on a living cluster", block.title);
+    }
     assert_eq!(version(), sheet.copy.from.version);
     assert_nothing_lost(&clients, snapshot_at);
     assert_eq!(clients.refusals(), 0, "clients have reached an empty cluster");
@@ -201,11 +209,20 @@ fn upgrade(shell: &mut Shell, page: &str) -> Instant {
 
 /// The runbook refuses the living cluster, and brings its snapshot back to empty nodes.
 fn restore(cluster: &Cluster) -> Result<(), Failed> {
-    fs::copy(cluster.folder.join("before-upgrade.snap"), cluster.folder.join("backup.snap"))?;
+    let mut files = fs::read_dir(&cluster.folder)?.map(|entry| entry.unwrap().path());
+    let snapshot =
+        files.find(|file| file.extension().is_some_and(|ending| ending == "snap")).ok_or("no snapshot")?;
+    fs::copy(snapshot, cluster.folder.join("backup.snap"))?;
     let keys = cluster.folder.join("keys");
     fs::write(&keys, cluster.secrets().shares.join("\n"))?;
     fs::set_permissions(&keys, fs::Permissions::from_mode(0o600))?;
-    let run = cluster.rehearse("restore", &["--restore", "--snapshot", "backup.snap", "--keys", "keys"]);
+    let mut options = vec!["--restore", "--snapshot", "backup.snap", "--keys", "keys"];
+    let seal = cluster.folder.join("seal.hcl");
+    if seal.exists() {
+        fs::set_permissions(seal, fs::Permissions::from_mode(0o600))?;
+        options.extend(["--seal", "seal.hcl"]);
+    }
+    let run = cluster.rehearse("restore", &options);
     let steps = blocks(&cluster.read(run.join("runbook.md")), "");
     let mut shell = cluster.shell();
     for block in &steps[..2] {

@@ -3,7 +3,7 @@
 
 use crate::server::Node;
 use crate::tree::has_extension;
-use crate::{AuditDevice, Code, Deployment, FileRole, Located, SourceLocation, Tree};
+use crate::{AuditDevice, Code, Deployment, FileRole, HazardScope, Located, Tree, UpgradeHazard};
 use std::path::Path;
 use vaultquake_configcheck::{Address, Release};
 use vaultquake_model::{Product, UpgradeMethod};
@@ -25,25 +25,6 @@ const FOLDERS_OF_PACKAGES: [&str; 6] =
 const NOT_IN_OPENBAO: [&str; 9] =
     ["ad", "aws", "azure", "consul", "gcp", "github", "nomad", "okta", "terraform"];
 const NOT_SINCE_OPENBAO_2_7: [&str; 3] = ["kerberos", "ldap", "radius"];
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum HazardScope {
-    NewNodes,
-    WayBack,
-    /// What the cluster holds, which a snapshot shows for certain.
-    Data,
-}
-
-#[derive(Clone, Debug)]
-pub struct UpgradeHazard {
-    /// The name by which `--accept` knows it.
-    pub name: &'static str,
-    pub is_certain: bool,
-    pub scope: HazardScope,
-    pub what: &'static str,
-    pub advice: &'static str,
-    pub location: SourceLocation,
-}
 
 pub fn hazards(
     deployment: &Deployment,

@@ -1,13 +1,6 @@
 //! Changes that a platform does not make in place.
 
-use crate::{Code, Deployment, Finding, Harm};
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum ImmutableField {
-    /// With its name in the `spec`.
-    OfStatefulSet(&'static str),
-    NameOfGroup,
-}
+use crate::{Code, Deployment, Finding, Harm, ImmutableField};
 
 pub fn refused_change(old: &Deployment, new: &Deployment) -> Option<Finding> {
     let mut fields = new.immutable_fields.iter();

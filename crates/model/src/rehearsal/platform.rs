@@ -94,39 +94,3 @@ pub struct VersionLines {
     pub written: String,
     pub lines: Vec<(PathBuf, usize)>,
 }
-
-impl Platform {
-    /// The same kind of platform, with none of the team's names.
-    pub fn without_names(&self) -> Self {
-        match self {
-            Self::Machines { .. } => Self::Machines { unit: None },
-            Self::Compose(project) => {
-                Self::Compose(ComposeProject { builds_image: project.builds_image, ..Default::default() })
-            }
-            Self::Kubernetes(set) => Self::Kubernetes(StatefulSet {
-                claims: set.claims.clone(),
-                applier: set.applier.without_names(),
-                ..StatefulSet::default()
-            }),
-            Self::ScalingGroup(ScalingGroup { min_size, max_size, .. }) => Self::ScalingGroup(ScalingGroup {
-                min_size: *min_size,
-                max_size: *max_size,
-                ..ScalingGroup::default()
-            }),
-            Self::Other(_) => self.clone(),
-        }
-    }
-}
-
-impl Applier {
-    fn without_names(&self) -> Self {
-        match self {
-            Self::Unknown | Self::Kubectl => self.clone(),
-            Self::Helm(_) => Self::Helm(HelmRelease::default()),
-            Self::ArgoCd { syncs_itself, .. } => {
-                Self::ArgoCd { application: None, namespace: None, syncs_itself: *syncs_itself }
-            }
-            Self::Flux { kind, .. } => Self::Flux { kind: kind.clone(), name: None, namespace: None },
-        }
-    }
-}

@@ -1,5 +1,5 @@
-//! The steps that turn stopped, empty nodes into the cluster of a snapshot. The way back of an upgrade and the
-//! runbook of a restore share them.
+//! The steps that turn stopped, empty nodes into the cluster of a snapshot. The way back of an upgrade and
+//! the runbook of a restore share them.
 
 use super::platforms::{Commands, Node, Setting, Side, tell_haproxy};
 use super::script::{Script, function};
@@ -72,14 +72,16 @@ impl Restore<'_> {
         format!("join_to {target} {} && unseal {target}", self.commands.peer_address(leader))
     }
 
-    /// What [`vaultquake_cluster::bootstrap::restore::restore`] does to an empty node.
-    pub fn load(&self, file: &str) -> PlanStep {
+    /// What [`vaultquake_cluster::bootstrap::restore::restore`] does to an empty node. `way_to_empty` is what
+    /// an operator does about a node that has data.
+    pub fn load(&self, file: &str, way_to_empty: &str) -> PlanStep {
         let wait = self.setting.wait_s;
         let (start, first) = self.commands.start_alone();
         let has_shares = self.setting.key_threshold > 0;
         let shares = if has_shares { "key" } else { "recovery" };
         let mut script = Script::default();
         script
+            .platform(self.commands.require_stopped())
             .platform(start)
             .request(format!("within {wait} has {first} initialized:false"))
             .request(format!("within 0 has {first} version:{}", self.setting.version(Side::Old)))
@@ -106,8 +108,8 @@ impl Restore<'_> {
             commands: script.finish(),
             check: printed_done(),
             otherwise: format!(
-                "If the node is initialised at its start, it has kept its store or joined another cluster. Stop it \
-                 with `{}`, empty its data folder, and paste this again.",
+                "Delete nothing. If this block has started the node, stop it with `{}`, {way_to_empty}, and then \
+                 paste this again.",
                 self.commands.stop_alone().join(" && ")
             ),
             took_ms: None,
@@ -193,13 +195,19 @@ impl Restore<'_> {
             .request(format!("logs_in {target}"));
     }
 
-    pub fn log_in_and_read(&self) -> PlanStep {
+    /// Every node must have the version of this side by then.
+    pub fn log_in_and_read(&self, side: Side) -> PlanStep {
+        let version = self.setting.version(side);
+        let has_version = |target: &str| format!("within 10 has {target} version:{version}");
         let mut script = Script::default();
+        for line in self.commands.for_each(&self.setting.upgraded_nodes, &has_version) {
+            script.request(line);
+        }
         self.open_namespaces(&mut script);
         self.log_in(&mut script);
         PlanStep {
             title: "Log in and read".into(),
-            text: "This does what an application does, and prints no secret.".into(),
+            text: "This checks the version of every node, and does what an application does. It prints no secret.".into(),
             commands: script.finish(),
             check: printed_done(),
             otherwise: "Your applications may fail too. Read the error and the log of the leader.".into(),

@@ -6,8 +6,6 @@ use super::script::Script;
 use super::shell::printed_done;
 use vaultquake_model::{PlanStep, Rollback, RollbackMethod, RollbackStep};
 
-pub const SNAPSHOT_FILE: &str = "before-upgrade.snap";
-
 /// `None` if the platform cannot go that way.
 pub fn steps(restore: &Restore, rollback: &Rollback) -> Option<Vec<PlanStep>> {
     // Machines that have left their group do not start again.
@@ -20,7 +18,10 @@ pub fn steps(restore: &Restore, rollback: &Rollback) -> Option<Vec<PlanStep>> {
             RollbackStep::StopAndDowngrade => vec![stop(restore, rollback.by)],
             RollbackStep::StartAll => vec![start_all(restore)],
             RollbackStep::EmptyStores => put_stores_aside(restore).into_iter().collect(),
-            RollbackStep::RestoreFirst => vec![restore.load(SNAPSHOT_FILE), restore.start()],
+            RollbackStep::RestoreFirst => vec![
+                restore.load(&restore.setting.snapshot_file(), "paste the step that puts every store aside"),
+                restore.start(),
+            ],
             RollbackStep::JoinOthers => vec![restore.join_others()],
         };
         if let Some(last) = written.last_mut() {
@@ -29,7 +30,7 @@ pub fn steps(restore: &Restore, rollback: &Rollback) -> Option<Vec<PlanStep>> {
         steps.extend(written);
     }
     steps.extend(finish(restore, Side::Old));
-    steps.push(restore.log_in_and_read());
+    steps.push(restore.log_in_and_read(Side::Old));
     Some(steps)
 }
 
@@ -38,16 +39,19 @@ pub fn finish(restore: &Restore, side: Side) -> Option<PlanStep> {
     restore.commands.finish(side).into_step("Bring your files and their tools up to date", otherwise)
 }
 
-fn stop(Restore { commands, .. }: &Restore, by: RollbackMethod) -> PlanStep {
+fn stop(Restore { setting, commands }: &Restore, by: RollbackMethod) -> PlanStep {
+    let action = commands.prepare_way_back();
     let mut script = Script::default();
     if by == RollbackMethod::Snapshot {
-        script.platform([format!("gzip -t <{SNAPSHOT_FILE}")]).platform(commands.close_to_clients());
+        let is_whole = format!("gzip -t <{}", setting.snapshot_file());
+        script.platform([is_whole]).platform(action.lines).platform(commands.close_to_clients());
+    } else {
+        script.platform(action.lines);
     }
-    let action = commands.go_back();
     PlanStep {
         title: "Stop every node, and set the old version".into(),
         text: format!("Clients are not served from here on. {}", action.text).trim_end().into(),
-        commands: script.platform(action.lines).finish(),
+        commands: script.platform(commands.stop_all()).platform(commands.install_old()).finish(),
         check: printed_done(),
         otherwise: "Remove the cause, and paste this again. Start no node meanwhile.".into(),
         took_ms: None,
@@ -60,7 +64,7 @@ fn put_stores_aside(restore: &Restore) -> Option<PlanStep> {
         text: "Each moves into a new folder `upgraded.…` inside its data folder. Keep them, because only they have \
                what was written since the snapshot."
             .into(),
-        commands: Script::default().platform(restore.commands.put_stores_aside()?).finish(),
+        commands: Script::default().platform(restore.commands.require_stopped()).platform(restore.commands.put_stores_aside()?).finish(),
         check: printed_done(),
         otherwise: "Remove the cause, and paste this again. Start no node that still has its store.".into(),
         took_ms: None,

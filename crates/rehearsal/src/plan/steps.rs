@@ -3,7 +3,7 @@
 use super::advice;
 use super::platforms::{self, Commands, Node, Setting, Side};
 use super::restore::Restore;
-use super::rollback::{self, SNAPSHOT_FILE};
+use super::rollback;
 use super::script::{Script, function, in_turn};
 use super::shell::{define_functions, printed_done, set_variables};
 use vaultquake_model::platform::Platform;
@@ -74,7 +74,7 @@ impl Writer<'_> {
             }
         }
         steps.extend(rollback::finish(&self.restore, Side::New));
-        steps.push(self.restore.log_in_and_read());
+        steps.push(self.restore.log_in_and_read(Side::New));
 
         let undo = if old_leads { self.procedure.undo.as_ref().map(|turn| self.undo(turn)) } else { None };
         let walked = self.procedure.rollbacks.iter().rev().filter(|rollback| rollback.error.is_none());
@@ -139,6 +139,7 @@ impl Writer<'_> {
     fn functions(&self) -> Vec<String> {
         let old = self.setting.version(Side::Old);
         let new = self.setting.version(Side::New);
+        let file = self.setting.snapshot_file();
         let may_stop = format!(
             r#"local node
 has "$1" is_self:true || return 0
@@ -148,16 +149,17 @@ done"#
         );
         // A snapshot of the new version is no way back, and one that broke off must not replace a whole one.
         let snapshot = format!(
-            r#"if leads {new}; then
+            r#"if leads {new} && ! leads {old}; then
   echo 'The new version leads, so the earlier snapshot stays.'
-  gzip -t <{SNAPSHOT_FILE}
+  gzip -t <{file}
   return
 fi
 within 10 leads {old} || return
-(umask 077 && on "$(leader)" operator raft snapshot save /dev/stdout >{SNAPSHOT_FILE}.part) &&
-  gzip -t <{SNAPSHOT_FILE}.part && mv {SNAPSHOT_FILE}.part {SNAPSHOT_FILE}"#
+(umask 077 && on "$(leader)" operator raft snapshot save /dev/stdout >{file}.part) &&
+  gzip -t <{file}.part && mv {file}.part {file}"#
         );
-        vec![function("may_stop", [may_stop]), function("snapshot", [snapshot])]
+        let own = [function("may_stop", [may_stop]), function("snapshot", [snapshot])];
+        own.into_iter().chain(self.setting.write_version()).collect()
     }
 
     fn healthy(&self, more_voters: usize) -> String {
@@ -208,7 +210,7 @@ within 10 leads {old} || return
     fn snapshot(&self, title: &str, text: &str) -> PlanStep {
         PlanStep {
             title: title.into(),
-            text: format!("It is saved as `{SNAPSHOT_FILE}` in this folder. {text}"),
+            text: format!("It is saved as `{}` in this folder. {text}", self.setting.snapshot_file()),
             commands: Script::default().request("snapshot").finish(),
             check: printed_done(),
             otherwise: "Stop no node before you have a snapshot.".into(),

@@ -220,11 +220,14 @@ fn the_version_in_the_files_can_be_set_again_and_again() {
     std::fs::write(&file, text("1.21.1")).unwrap();
     let lines = VersionLines { written: "1.21.1".into(), lines: vec![("my values.yaml".into(), 2)] };
     let page = scripts(&written(|cluster, _| cluster.version_lines = Some(lines.clone())));
-    let edits: Vec<_> = page.iter().filter(|script| script.starts_with("sed ")).collect();
+    let edits = page.iter().filter(|script| script.starts_with("write_version "));
+    let edits: Vec<_> = edits.map(|edit| format!("{}\n{edit}", page[0])).collect();
     for (edit, version) in [(0, "1.21.10"), (0, "1.21.10"), (1, "1.21.1"), (1, "1.21.1"), (0, "1.21.10")] {
-        assert!(bash(&[], folder.path(), edits[edit]).status.success());
+        assert!(bash(&[], folder.path(), &edits[edit]).status.success());
         assert_eq!(std::fs::read_to_string(&file).unwrap(), text(version));
     }
+    std::fs::write(&file, format!("# A new line.\n\n{}", text("1.21.1"))).unwrap();
+    assert!(!bash(&[], folder.path(), &edits[0]).status.success(), "the line has moved");
 }
 
 #[test]
@@ -245,7 +248,7 @@ fn a_move_changes_the_owner_and_the_enabled_unit_both_ways() {
         assert!(there.contains(line), "{there}");
     }
     let back: String = plan.rollbacks[0].1.iter().map(script).collect();
-    for line in ["disable --now openbao", "chown -R vault:vault /srv/data", "enable --now vault"] {
+    for line in ["disable --now openbao", "chown -R vault:vault /srv/data", "systemctl enable --now vault"] {
         assert!(back.contains(line), "{back}");
     }
 }

@@ -97,11 +97,11 @@ fn steps(
     let restore = Restore { setting: &setting, commands: &*commands };
     let mut steps = vec![
         stop_empty_nodes(&restore),
-        restore.load(SNAPSHOT_FILE),
+        restore.load(SNAPSHOT_FILE, "begin again at step 3 with new nodes"),
         restore.start(),
         root_token(shares),
         restore.join_others(),
-        restore.log_in_and_read(),
+        restore.log_in_and_read(Side::Old),
         revoke(&restore),
     ];
     let functions = [restore.functions(), vec![LACKS.to_owned(), generate_root(shares)]].concat();
@@ -123,8 +123,9 @@ fn stop_empty_nodes(Restore { setting, commands }: &Restore) -> PlanStep {
     {
         script.request(line);
     }
-    let first = commands.target(&setting.nodes[0]);
-    script.request(format!("within {} has {first} initialized:false", setting.wait_s));
+    for node in &setting.nodes {
+        script.request(commands.require_empty(setting, node));
+    }
     PlanStep {
         title: "Deploy empty nodes, and stop them".into(),
         text: format!(

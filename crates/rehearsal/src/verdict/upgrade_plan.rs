@@ -81,7 +81,12 @@ fn way_back(plan: &mut UpgradePlan, row: &mut WayBackRow, lacks_snapshot: bool, 
 fn hide_names(UpgradePlan { cluster, procedure, .. }: &mut UpgradePlan, names: &Names) {
     cluster.name = None;
     procedure.cluster_id = None;
-    cluster.platform = cluster.platform.as_ref().map(Platform::without_names);
+    // Only the commands for machines stay right when variables replace the names.
+    let has_steps = matches!(cluster.platform, None | Some(Platform::Machines { .. }))
+        && cluster.sealed_namespaces.is_empty();
+    cluster.platform =
+        Some(if has_steps { Platform::Machines { unit: None } } else { Platform::Other("hidden".into()) });
+    cluster.sealed_namespaces.clear();
     cluster.version_lines = None;
     cluster.findings_of_record.clear();
     cluster.admin_socket = cluster.admin_socket.as_ref().map(|_| "/SOCKET".into());
@@ -89,9 +94,7 @@ fn hide_names(UpgradePlan { cluster, procedure, .. }: &mut UpgradePlan, names: &
         names.path(node.name());
         *node = PlannedNode { has_retry_join: node.has_retry_join, ..PlannedNode::unnamed(number) };
     }
-    for path in &mut cluster.sealed_namespaces {
-        *path = names.path(path);
-    }
+
     for rollback in &mut procedure.rollbacks {
         rollback.error = rollback.error.as_deref().map(|error| names.text(error));
         rollback.leftovers.iter_mut().for_each(|path| *path = names.path(path));

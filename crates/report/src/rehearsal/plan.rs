@@ -38,6 +38,12 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
         .collect();
     if instructions.steps.is_empty() {
         lines.push(match plan.cluster.platform {
+            Some(Platform::Other(_)) if report.paths_hidden => {
+                format!(
+                    "The steps need your names, so only a page without --hide-paths has them. {}",
+                    cost_if_known(plan)
+                )
+            }
             Some(Platform::Other(_)) => {
                 format!("There are no steps for your platform. {}", cost_if_known(plan))
             }

@@ -74,8 +74,12 @@ impl Commands for Compose<'_> {
         Action::default()
     }
 
-    fn go_back(&self) -> Action {
-        Action::new("", [self.set_version(Side::Old).lines, self.stop_all()].concat())
+    fn require_stopped(&self) -> Vec<String> {
+        let running = format!(
+            "{}; docker ps --all --quiet --filter name={ALONE}",
+            self.compose(&format!("ps --quiet {}", self.services()))
+        );
+        vec![format!("within 0 test -z \"$({running})\"")]
     }
 
     fn stop_all(&self) -> Vec<String> {
@@ -100,14 +104,15 @@ impl Commands for Compose<'_> {
         self.with_balancers("up -d --no-deps")
     }
 
-    /// A container of `run` has the volumes of its service, but neither its name nor its ports. `exec` finds it.
+    /// A container of `run` has the volumes of its service, but neither its name nor its ports. `exec` finds
+    /// it.
     fn start_alone(&self) -> (Vec<String>, String) {
         let service = self.target(&self.setting.nodes[0]);
         (vec![self.compose(&format!("run --detach --no-deps --name {ALONE} {service} </dev/null"))], service)
     }
 
     fn stop_alone(&self) -> Vec<String> {
-        vec![format!("docker stop {ALONE}"), format!("docker rm {ALONE}")]
+        vec![format!("if docker stop {ALONE} 2>/dev/null; then docker rm {ALONE}; fi")]
     }
 
     fn start_all(&self) -> Vec<String> {

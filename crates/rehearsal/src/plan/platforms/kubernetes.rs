@@ -7,6 +7,7 @@ use vaultquake_model::{Version, shell_quote};
 
 /// Argo CD and Flux look for a new commit every few minutes.
 const COMMIT_ARRIVES_S: u64 = 600;
+const IS_SCALED_AWAY: &str = "within 0 spec_has replicas '^0$'";
 
 pub struct Kubernetes<'s> {
     pub setting: &'s Setting<'s>,
@@ -66,8 +67,8 @@ impl Kubernetes<'_> {
         function("set_values", body)
     }
 
-    /// A pod like one of the StatefulSet, but without labels, so that no service leads to it. `$2` changes its
-    /// container.
+    /// A pod like one of the StatefulSet, but without labels, so that no service leads to it. `$2` changes
+    /// its container.
     fn lone_pod(&self) -> String {
         let volume =
             |claim: &String| format!("{{name: {claim}, persistentVolumeClaim: {{claimName: {claim}-$1}}}}");
@@ -84,16 +85,22 @@ impl Kubernetes<'_> {
             self.kubectl("create -f -")
         );
         let runs = self.kubectl(&format!("exec \"$1\" -c {} -- true", self.container()));
-        function("lone_pod", [in_turn([create, format!("within 300 {runs}")])])
+        let earlier = self.delete_pod("\"$1\" --ignore-not-found");
+        function(
+            "lone_pod",
+            [in_turn([IS_SCALED_AWAY.to_owned(), earlier, create, format!("within 300 {runs}")])],
+        )
     }
 
-    /// With Helm 4, a field that `kubectl` has written can make a later `helm upgrade` fail.
+    /// With Helm 4, a field that `kubectl` has written can make a later `helm upgrade` fail. Vault's charts
+    /// before 0.26.0 take 0 for 3.
     fn scale(&self, pods: usize) -> String {
+        let by_kubectl = self.kubectl(&format!("scale statefulset {} --replicas={pods}", self.name()));
         match self.set.applier {
-            Applier::Helm(_) if self.setting.nodes.len() > 1 => {
-                format!("set_values --set server.ha.replicas={pods}")
-            }
-            _ => self.kubectl(&format!("scale statefulset {} --replicas={pods}", self.name())),
+            Applier::Helm(_) if self.setting.nodes.len() > 1 => format!(
+                "set_values --set server.ha.replicas={pods} &&\n{{ spec_has replicas '^{pods}$' || {by_kubectl}; }}"
+            ),
+            _ => by_kubectl,
         }
     }
 
@@ -231,14 +238,27 @@ impl Commands for Kubernetes<'_> {
         Action::new("The controller works again from here on.", resume.into_iter().collect())
     }
 
-    fn go_back(&self) -> Action {
+    fn prepare_way_back(&self) -> Action {
         let text = match self.set.applier {
             Applier::ArgoCd { .. } => {
                 "An ApplicationSet may remove the annotation that holds Argo CD back, so pause it first."
             }
             _ => "",
         };
-        Action::new(text, [self.set_version(Side::Old).lines, self.stop_all()].concat())
+        Action::new(text, self.set_version(Side::Old).lines)
+    }
+
+    fn require_stopped(&self) -> Vec<String> {
+        vec![IS_SCALED_AWAY.to_owned()]
+    }
+
+    /// With `OrderedReady`, a pod is made only once the one before it serves.
+    fn require_empty(&self, setting: &Setting, node: &Node) -> String {
+        let pod = self.target(node);
+        let is_empty = format!("within {} has {pod} initialized:false", setting.wait_s);
+        let Some(claim) = self.set.claims.first().filter(|_| node.index > 0) else { return is_empty };
+        let found = self.kubectl(&format!("get pvc {claim}-{pod} --ignore-not-found -o name"));
+        format!("claim=$({found}) &&\n{{ [ -z \"$claim\" ] || {is_empty}; }}")
     }
 
     fn stop_all(&self) -> Vec<String> {
@@ -281,7 +301,8 @@ impl Commands for Kubernetes<'_> {
     }
 
     fn stop_alone(&self) -> Vec<String> {
-        vec![self.delete_pod(&self.target(&self.setting.nodes[0]))]
+        let delete = self.delete_pod(&format!("{} --ignore-not-found", self.target(&self.setting.nodes[0])));
+        vec![format!("if spec_has replicas '^0$'; then {delete}; fi")]
     }
 
     fn start_all(&self) -> Vec<String> {

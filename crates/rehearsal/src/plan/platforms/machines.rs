@@ -132,7 +132,8 @@ impl Commands for Machines<'_> {
         Action::default()
     }
 
-    /// The installation follows the stop, because `needrestart` restarts a service whose program was replaced.
+    /// The installation follows the stop, because `needrestart` restarts a service whose program was
+    /// replaced.
     fn restart(&self, node: &Node, side: Side, pause: Option<String>) -> Vec<String> {
         let other = if side == Side::New { Side::Old } else { Side::New };
         let mut lines = vec![self.stop(node, other)];
@@ -168,9 +169,21 @@ impl Commands for Machines<'_> {
     }
 
     fn undo_replacement(&self) -> Action {
-        let text =
-            "This removes the first new machine. If an old one has left already, add another like it first.";
-        Action::new(text, self.retire(&self.setting.upgraded_nodes[0], Side::New))
+        let text = "This removes one new machine, and needs a member more than usual. So if the old machine has left \
+                    already, first add another like it. Repeat it for each new machine.";
+        let members = self.setting.nodes.len() + 1;
+        let lines = vec![
+            "unset leaving_host leaving_id".to_owned(),
+            "need leaving_host 'The host of the new machine for ssh'".to_owned(),
+            "need leaving_id 'Its `node_id`'".to_owned(),
+            format!(
+                "within 0 test \"$(on \"$(leader)\" operator raft list-peers | tail -n +3 | grep -c .)\" = {members}"
+            ),
+            // Stopping it first could cost the quorum, if another node is down.
+            "remove_peer \"$leaving_id\"".to_owned(),
+            format!("ssh -n \"$leaving_host\" sudo systemctl disable --now {}", self.unit(Side::New)),
+        ];
+        Action::new(text, lines)
     }
 
     fn finish(&self, side: Side) -> Action {
@@ -179,9 +192,27 @@ impl Commands for Machines<'_> {
         Action::new(text, self.setting.edit_files(side).unwrap_or_default())
     }
 
-    fn go_back(&self) -> Action {
-        let installations = self.setting.upgraded_nodes.iter().flat_map(|node| self.install(node, Side::Old));
-        Action::new("", self.stop_all().into_iter().chain(installations).collect())
+    fn prepare_way_back(&self) -> Action {
+        let text = if self.is_replaced() {
+            "It needs all new machines, and stops the old ones that are left."
+        } else {
+            ""
+        };
+        Action::new(text, self.setting.upgraded_nodes.iter().map(|node| self.sudo(node, "true")).collect())
+    }
+
+    fn install_old(&self) -> Vec<String> {
+        self.setting.upgraded_nodes.iter().flat_map(|node| self.install(node, Side::Old)).collect()
+    }
+
+    fn require_stopped(&self) -> Vec<String> {
+        let mut units = vec![self.unit(Side::Old), self.unit(Side::New)];
+        units.dedup();
+        let of_node = |node: &Node| {
+            let states = self.sudo(node, &format!("systemctl is-active {}", units.join(" ")));
+            format!("within 0 test \"$({states} | grep -cEx 'inactive|failed')\" = {}", units.len())
+        };
+        self.setting.upgraded_nodes.iter().map(of_node).collect()
     }
 
     /// In the middle of a move, some nodes run each product, and some lack the new one's unit.
@@ -193,7 +224,16 @@ impl Commands for Machines<'_> {
                 vec![self.stop(node, Side::Old)]
             }
         };
-        self.setting.upgraded_nodes.iter().flat_map(of_node).collect()
+        let of_old_machine = |node: &Node| {
+            let stop = self.sudo(node, &format!("systemctl disable --now {}", self.unit(Side::Old)));
+            format!("{{ [ -z \"$(status {})\" ] || {stop}; }}", self.target(node))
+        };
+        let old_machines = if self.is_replaced() { &self.setting.nodes[..] } else { &[] };
+        old_machines
+            .iter()
+            .map(of_old_machine)
+            .chain(self.setting.upgraded_nodes.iter().flat_map(of_node))
+            .collect()
     }
 
     fn put_stores_aside(&self) -> Option<Vec<String>> {

@@ -23,8 +23,8 @@ pub trait Commands {
     /// The word by which `on` knows the node.
     fn target(&self, node: &Node) -> String;
 
-    /// `nodes`, which prints all targets, and `send TARGET ARGUMENTS`, which runs the server's program for one
-    /// with `TOKEN` and with its standard input. Any further functions are the platform's own.
+    /// `nodes`, which prints all targets, and `send TARGET ARGUMENTS`, which runs the server's program for
+    /// one with `TOKEN` and with its standard input. Any further functions are the platform's own.
     fn functions(&self) -> Vec<String>;
 
     /// The address at which the other nodes reach it.
@@ -57,11 +57,25 @@ pub trait Commands {
     /// Leaves the platform and the files as they are on other days, with this version.
     fn finish(&self, side: Side) -> Action;
 
-    /// Stops all nodes, which are to start again with the old version.
-    fn go_back(&self) -> Action;
+    /// What the way back can do while the cluster still serves.
+    fn prepare_way_back(&self) -> Action {
+        Action::new("", self.set_version(Side::Old).lines)
+    }
 
-    /// Stops all nodes, and changes nothing else.
     fn stop_all(&self) -> Vec<String>;
+
+    /// Gives stopped nodes the old version, where [`Self::set_version`] does not.
+    fn install_old(&self) -> Vec<String> {
+        Vec::new()
+    }
+
+    /// Checks that fail if a node runs. That none responds would not show it.
+    fn require_stopped(&self) -> Vec<String>;
+
+    /// A check that fails unless the node has no data.
+    fn require_empty(&self, setting: &Setting, node: &Node) -> String {
+        format!("within {} has {} initialized:false", setting.wait_s, self.target(node))
+    }
 
     /// `None` if the stores stay with machines that are left.
     fn put_stores_aside(&self) -> Option<Vec<String>>;
@@ -150,6 +164,6 @@ fn list_nodes(targets: impl IntoIterator<Item = String>) -> String {
 /// A script for `sh -c`, whose first argument is the folder of a store. It can be repeated.
 fn move_store() -> String {
     shell_quote(
-        r#"cd "$1" && aside=$(mktemp -d upgraded.XXXXXX) && for part in raft vault.db; do [ ! -e $part ] || mv $part $aside || exit; done"#,
+        r#"cd "$1" && { [ -e vault.db ] || ls -d upgraded.*; } && aside=$(mktemp -d upgraded.XXXXXX) && for part in raft vault.db; do [ ! -e $part ] || mv $part $aside || exit; done"#,
     )
 }

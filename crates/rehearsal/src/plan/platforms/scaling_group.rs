@@ -1,5 +1,5 @@
-//! An auto scaling group of AWS that Terraform manages. Its machines have no lasting names, so the shell looks
-//! them up.
+//! An auto scaling group of AWS that Terraform manages. Its machines have no lasting names, so the shell
+//! looks them up.
 //!
 //! Terraform changes only the launch template. An apply that also changed the group would start its instance
 //! refresh.
@@ -13,9 +13,8 @@ use vaultquake_model::platform::ScalingGroup;
 const PROCESSES: &str = "AlarmNotification AZRebalance InstanceRefresh ReplaceUnhealthy ScheduledActions";
 const MACHINE_STARTS_S: u64 = 900;
 
-const FUNCTIONS: [&str; 7] = [
+const FUNCTIONS: [&str; 6] = [
     r#"nodes() { machines | cut -f1; }"#,
-    r#"newcomer() { nodes | grep -vxF "$1"; }"#,
     r#"runs() { [ "$(nodes | wc -l)" -eq "$1" ]; }"#,
     r#"down() { [ -z "$(status "$1")" ]; }"#,
     r#"raft_id() {
@@ -89,13 +88,12 @@ impl Group<'_> {
 
     fn add_machine(&self) -> String {
         let steps = [
-            "known=$(nodes)".to_owned(),
             format!("group set-desired-capacity --desired-capacity {}", self.size() + 1),
-            format!("within {MACHINE_STARTS_S} newcomer \"$known\""),
-            "node=$(newcomer \"$known\")".to_owned(),
+            format!("within {MACHINE_STARTS_S} runs {}", self.size() + 1),
+            "node=$(nodes | tail -n 1)".to_owned(),
             format!("within {MACHINE_STARTS_S} has \"$node\" \"version:$1\""),
         ];
-        function("add_machine", ["local known".to_owned(), in_turn(steps)])
+        function("add_machine", [in_turn(steps)])
     }
 
     fn terminate(&self) -> String {
@@ -117,7 +115,7 @@ impl Commands for Group<'_> {
             self.aws(&format!("autoscaling \"$1\" --auto-scaling-group-name {} \"${{@:2}}\"", self.name()));
         let machines = self.aws(&format!(
             "ec2 describe-instances --output text \\\n  --filters Name=tag:aws:autoscaling:groupName,Values={} \
-             Name=instance-state-name,Values=running \\\n  --query 'Reservations[].Instances[].[PrivateIpAddress,InstanceId]'",
+             Name=instance-state-name,Values=running \\\n  --query 'sort_by(Reservations[].Instances[], &LaunchTime)[].[PrivateIpAddress,InstanceId]'",
             self.name()
         ));
         let mut functions = vec![
@@ -149,9 +147,11 @@ impl Commands for Group<'_> {
             self.terraform(&format!("apply -target={template}")),
             "follow_template".to_owned(),
             format!("group update-auto-scaling-group --max-size {}", self.size() + 1),
-            "group set-instance-protection --protected-from-scale-in --instance-ids $(machines | cut -f2)"
-                .to_owned(),
         ]);
+        if side == Side::New {
+            let protect = "group set-instance-protection --protected-from-scale-in --instance-ids $(machines | cut -f2)";
+            lines.push(protect.to_owned());
+        }
         let text = "This stops the group from replacing machines by itself, gives it the new template, and makes room for \
                     one more machine. Approve Terraform's plan only if it changes nothing but the launch template.";
         Action::new(text, lines)
@@ -179,20 +179,23 @@ impl Commands for Group<'_> {
     fn undo_replacement(&self) -> Action {
         let more = self.size() + 1;
         let mut lines = self.set_version(Side::Old).lines;
-        lines.push(format!(
-            "{{ runs {more} || {{ add_machine {} && unseal \"$node\"; }}; }}",
-            self.setting.version(Side::Old)
-        ));
+        let join = format!("join_to \"$node\" {}", self.peer_address(&self.setting.nodes[0]));
+        let old = self.setting.version(Side::Old);
+        lines.push(format!("if ! runs {more}; then add_machine {old} && {join} && unseal \"$node\"; fi"));
         lines.push(format!("within {} healthy {more}", self.setting.wait_s));
         lines.extend(self.retire(&self.setting.nodes[0], Side::New));
+        let finish = in_turn(self.finish(Side::Old).lines).replace('\n', "\n  ");
+        lines.push(format!("if ! next_with {}; then\n  {finish}\nfi", self.setting.version(Side::New)));
         let text = "This sets the template back, and replaces one new machine by an old one. Repeat it for each new \
-                    machine. End one that has never joined with `terminate \"$node\"` first.";
+                    machine, and the last time frees the group again. End one that has never joined with \
+                    `terminate \"$node\"` first.";
         Action::new(text, lines)
     }
 
     fn finish(&self, _side: Side) -> Action {
         let size = self.size() as u32;
-        let (min, max) = (self.group.min_size.unwrap_or(size), self.group.max_size.unwrap_or(size));
+        let min = self.group.min_size.unwrap_or(size);
+        let max = self.group.max_size.unwrap_or(size);
         let lines = vec![
             format!("group update-auto-scaling-group --min-size {min} --max-size {max}"),
             format!("group resume-processes --scaling-processes {PROCESSES}"),
@@ -203,18 +206,31 @@ impl Commands for Group<'_> {
         Action::new(text, lines)
     }
 
-    fn go_back(&self) -> Action {
+    fn prepare_way_back(&self) -> Action {
         let text = "This sets the template back. The machines leave the group and are stopped, so they keep their stores.";
-        Action::new(text, [self.set_version(Side::Old).lines, self.stop_all()].concat())
+        Action::new(text, self.set_version(Side::Old).lines)
+    }
+
+    /// The one machine may be that of an earlier attempt.
+    fn require_stopped(&self) -> Vec<String> {
+        vec!["{ runs 0 || within 0 runs 1; }".to_owned()]
     }
 
     fn stop_all(&self) -> Vec<String> {
-        vec![
-            "upgraded=$(machines | cut -f2)".to_owned(),
-            "group update-auto-scaling-group --min-size 0".to_owned(),
-            "group detach-instances --should-decrement-desired-capacity --instance-ids $upgraded".to_owned(),
+        let members = self.aws(&format!(
+            "autoscaling describe-auto-scaling-groups --auto-scaling-group-names {} \\\n  \
+             --query 'AutoScalingGroups[0].Instances[].InstanceId' --output text",
+            self.name()
+        ));
+        let leave = in_turn([
             self.aws("ec2 stop-instances --instance-ids $upgraded"),
             self.aws("ec2 wait instance-stopped --instance-ids $upgraded"),
+            "group detach-instances --should-decrement-desired-capacity --instance-ids $upgraded".to_owned(),
+        ]);
+        vec![
+            format!("upgraded=$({members})"),
+            "group update-auto-scaling-group --min-size 0".to_owned(),
+            format!("if [ -n \"$upgraded\" ]; then\n  {}\nfi", leave.replace('\n', "\n  ")),
         ]
     }
 
@@ -243,6 +259,8 @@ impl Commands for Group<'_> {
 
     fn stop_alone(&self) -> Vec<String> {
         vec![
+            "within 0 runs 1".to_owned(),
+            "first=$(nodes)".to_owned(),
             self.aws("ec2 reboot-instances --instance-ids $(machines | cut -f2)"),
             format!("within {MACHINE_STARTS_S} down \"$first\""),
         ]
@@ -256,7 +274,7 @@ impl Commands for Group<'_> {
     }
 
     fn for_each(&self, _nodes: &[Node], command: &dyn Fn(&str) -> String) -> Vec<String> {
-        vec![format!("for node in $(nodes); do {} || break; done", command("\"$node\""))]
+        vec![format!("(for node in $(nodes); do {} || exit; done)", command("\"$node\""))]
     }
 
     fn log(&self) -> String {

@@ -1,7 +1,7 @@
 //! What the commands of every platform are written from.
 
 use crate::plan::script::{Variables, function};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::platform::Platform;
 use vaultquake_model::{CopyServer, PlannedCluster, PlannedNode, Product, UpgradeMethod, shell_quote};
 
@@ -106,22 +106,41 @@ impl<'s> Setting<'s> {
     /// The lines that write the version into the team's files. `None` if the operator has to change them.
     pub fn edit_files(&self, side: Side) -> Option<Vec<String>> {
         let found = self.cluster.version_lines.as_ref().filter(|_| !self.has_other_changes())?;
-        let wanted = self.version(side);
-        let mut others = vec![found.written.clone(), self.version(Side::Old), self.version(Side::New)];
-        others.sort();
-        others.dedup();
-        others.retain(|version| *version != wanted);
-        // The end of a number matters, because 1.21.1 is also the beginning of 1.21.10.
-        let pattern = others.join("|").replace('.', "\\.");
-        let mut by_file = BTreeMap::<_, Vec<_>>::new();
+        let mut by_file = BTreeMap::<_, String>::new();
         for (file, line) in &found.lines {
-            by_file.entry(file).or_default().push(format!("{line}s/({pattern})([^0-9]|$)/{wanted}\\2/g"));
+            *by_file.entry(path_word(file)).or_default() += &format!(" {line}");
         }
-        let edit = |(file, commands): (&std::path::PathBuf, Vec<String>)| {
-            let file = path_word(file);
-            format!("sed -E -i.bak {} {file} && rm {file}.bak", shell_quote(&commands.join("; ")))
-        };
-        Some(by_file.into_iter().map(edit).collect())
+        Some(
+            by_file
+                .iter()
+                .map(|(file, lines)| format!("write_version {} {file}{lines}", self.version(side)))
+                .collect(),
+        )
+    }
+
+    /// `write_version VERSION FILE LINE…`, if [`Self::edit_files`] needs it. The end of a number matters,
+    /// because
+    /// 1.21.1 is also the beginning of 1.21.10.
+    pub fn write_version(&self) -> Option<String> {
+        self.edit_files(Side::New)?;
+        let written = self.cluster.version_lines.as_ref()?.written.clone();
+        let versions = BTreeSet::from([written, self.version(Side::Old), self.version(Side::New)]);
+        let pattern = Vec::from_iter(versions).join("|").replace('.', "\\.");
+        let body = format!(
+            r#"local line
+for line in "${{@:3}}"; do
+  sed -E -i.bak "${{line}}s/({pattern})([^0-9.]|\.[^0-9]|\$)/$1\2/g" "$2" && rm "$2.bak" || return
+  sed -n "${{line}}p" "$2" | grep -Fq "$1" || {{ echo "Line $line of $2 no longer has the version." >&2; return 1; }}
+done"#
+        );
+        Some(function("write_version", [body]))
+    }
+
+    /// It names the cluster, so that the pages of two clusters can be followed in one folder.
+    pub fn snapshot_file(&self) -> String {
+        let name = self.cluster.name.as_deref().unwrap_or("cluster");
+        let file = format!("snapshot-{name:.60}-{}", self.from.version);
+        file.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '.', "-") + ".snap"
     }
 
     /// The files that [`Self::edit_files`] changes, as words for the shell.
@@ -173,13 +192,13 @@ impl<'s> Setting<'s> {
         let prefix = self.prefix();
         let program = self.product(Side::Old).binary();
         let line = format!(
-            "{prefix}_ADDR={address} {prefix}_TOKEN=$TOKEN {prefix}_AGENT_ADDR= {prefix}_NAMESPACE= {program} \"${{@:2}}\""
+            "{prefix}_ADDR={address} {prefix}_TOKEN=$TOKEN {prefix}_AGENT_ADDR= {prefix}_NAMESPACE= {prefix}_FORMAT=table \\\n  {program} \"${{@:2}}\""
         );
         function("send", [line])
     }
 
     /// `send` for containers, whose own variables may be those of a transit seal. `exec` starts a program in
-    /// the container `$1`. The token is the first line of the input.
+    /// the container `$1`. The token is in the first line of the input.
     pub fn send_in_container(&self, exec: &str, target: impl Fn(&Node) -> String) -> String {
         let prefix = self.prefix();
         let addresses: Option<Vec<_>> =
@@ -201,9 +220,11 @@ impl<'s> Setting<'s> {
         // The server's certificate seldom names the address inside its own container.
         let trust = if self.may_use_tls() { format!(" {prefix}_SKIP_VERIFY=true") } else { String::new() };
         let program = self.product(Side::Old).binary();
-        let inside = format!("read -r token; {prefix}_TOKEN=$token{address}{trust} exec {program} \"$@\"");
+        let inside = format!(
+            "read -r timeout token; {prefix}_CLIENT_TIMEOUT=$timeout {prefix}_FORMAT=table {prefix}_TOKEN=$token{address}{trust} exec {program} \"$@\""
+        );
         let send = format!(
-            "{{ printf '%s\\n' \"$TOKEN\"; cat; }} |\n  {exec} \\\n    sh -c '{inside}' \"$address\" \"${{@:2}}\""
+            "{{ echo \"${{VAULT_CLIENT_TIMEOUT:-60}} $TOKEN\"; cat; }} |\n  {exec} \\\n    sh -c '{inside}' \"$address\" \"${{@:2}}\""
         );
         function("send", [choice, send])
     }
