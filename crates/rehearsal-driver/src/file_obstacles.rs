@@ -106,7 +106,14 @@ impl Files<'_> {
             _ if self.hides_names => (Inconclusive, format!("{what} That rests on a guess.")),
             guesses => (Inconclusive, format!("{what} That holds if {}.", guesses.join(", and if "))),
         };
-        let advice = if self.hides_names { None } else { finding.fix.advice.as_deref() };
+        let advice = match finding.code {
+            Code::ReplacedNodesVote => Some(
+                "Remove the instance refresh from the group first. The steps replace its machines one by one, and \
+                 remove each from Raft.",
+            ),
+            _ if self.hides_names => None,
+            _ => finding.fix.advice.as_deref(),
+        };
         review.obstacles.push(obstacle(format!("risk {code}"), verdict, what, advice.unwrap_or(rule.advice)));
     }
 }

@@ -160,6 +160,9 @@ fn follow(platform: &str) -> Result<(), Failed> {
 
     restore(&cluster)?;
     assert_nothing_lost(&clients, snapshot_at);
+
+    lose_the_lead_midway(&mut shell, &page);
+    assert_eq!(version(), sheet.copy.to.version);
     assert!(
         outage.abs_diff(promised) <= (promised / 4).max(Duration::from_secs(3)),
         "{outage:?}, not {promised:?}"
@@ -205,6 +208,24 @@ fn upgrade(shell: &mut Shell, page: &str) -> Instant {
         shell.follow(block);
     }
     snapshot_at
+}
+
+/// Once an upgraded node leads, no node goes back, the snapshot stays, and the other steps still work.
+fn lose_the_lead_midway(shell: &mut Shell, page: &str) {
+    let steps = blocks(page, "");
+    let second_snapshot = steps.iter().position(|block| block.title.contains("second snapshot")).unwrap();
+    for block in &steps[2..second_snapshot] {
+        shell.follow(block);
+    }
+    let script = r#"moved() { leader | grep -vxF "$old"; } && old=$(leader) &&
+        on "$old" operator step-down && within 60 moved && echo DONE"#;
+    shell.follow(&Block { title: "The leader steps down".into(), script: script.into() });
+    assert!(!shell.paste(&blocks(page, "U")[0]).0, "a node went back beside a new leader");
+    let (has_succeeded, output) = shell.paste(&steps[second_snapshot]);
+    assert!(has_succeeded && output.contains("the earlier snapshot stays"), "{output}");
+    for block in &steps[second_snapshot + 1..] {
+        shell.follow(block);
+    }
 }
 
 /// The runbook refuses the living cluster, and brings its snapshot back to empty nodes.

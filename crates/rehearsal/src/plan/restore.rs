@@ -2,8 +2,7 @@
 //! the runbook of a restore share them.
 
 use super::platforms::{Commands, Node, Setting, Side, tell_haproxy};
-use super::script::{Script, function};
-use super::shell::printed_done;
+use super::script::{Script, function, printed_done};
 use vaultquake_model::{PlanStep, counted, shell_quote};
 
 /// A large snapshot takes minutes to load.

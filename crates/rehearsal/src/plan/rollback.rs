@@ -2,8 +2,7 @@
 
 use super::platforms::Side;
 use super::restore::Restore;
-use super::script::Script;
-use super::shell::printed_done;
+use super::script::{Script, printed_done};
 use vaultquake_model::{PlanStep, Rollback, RollbackMethod, RollbackStep};
 
 /// `None` if the platform cannot go that way.

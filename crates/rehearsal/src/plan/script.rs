@@ -5,7 +5,12 @@ use std::collections::BTreeMap;
 use vaultquake_model::{PlanCommand, shell_quote};
 
 /// The last line of output of a step that has succeeded.
-pub const DONE: &str = "DONE";
+const DONE: &str = "DONE";
+
+/// Continues "Go on when".
+pub fn printed_done() -> String {
+    format!("it prints `{DONE}`")
+}
 
 #[derive(Default)]
 pub struct Script(Vec<PlanCommand>);

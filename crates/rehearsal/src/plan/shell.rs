@@ -4,7 +4,7 @@
 //! program, where `ps` or an audit log would show it.
 
 use super::platforms::{Commands, Setting};
-use super::script::{DONE, Script, function};
+use super::script::{Script, function, printed_done};
 use vaultquake_model::PlanStep;
 
 const PROMPTS: [&str; 2] = [
@@ -78,10 +78,6 @@ pub fn set_variables(setting: &Setting, token: Option<&str>) -> PlanStep {
         otherwise: "`unset` the wrong variable, and paste this again.".into(),
         took_ms: None,
     }
-}
-
-pub fn printed_done() -> String {
-    format!("it prints `{DONE}`")
 }
 
 /// A node that joins stays sealed for some seconds after the last share, so the shares are counted.

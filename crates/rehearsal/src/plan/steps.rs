@@ -4,8 +4,8 @@ use super::advice;
 use super::platforms::{self, Commands, Node, Setting, Side};
 use super::restore::Restore;
 use super::rollback;
-use super::script::{Script, function, in_turn};
-use super::shell::{define_functions, printed_done, set_variables};
+use super::script::{Script, function, in_turn, printed_done};
+use super::shell::{define_functions, set_variables};
 use vaultquake_model::platform::Platform;
 use vaultquake_model::{
     BalancerHandling, CopyServer, DrainCommands, Instructions, NodeTurn, PlanStep, PlannedCluster, Procedure,

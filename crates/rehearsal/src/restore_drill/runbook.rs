@@ -5,8 +5,8 @@ use super::wording::time;
 use crate::copy::KeyShares;
 use crate::plan::platforms::{self, Setting, Side};
 use crate::plan::restore::Restore;
-use crate::plan::script::{Script, function};
-use crate::plan::shell::{define_functions, printed_done, set_variables};
+use crate::plan::script::{Script, function, printed_done};
+use crate::plan::shell::{define_functions, set_variables};
 use vaultquake_model::platform::Platform;
 use vaultquake_model::{
     CopyServer, PlanStep, PlannedCluster, PlannedNode, Product, RestoreReport, UpgradeMethod, counted,

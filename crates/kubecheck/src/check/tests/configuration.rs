@@ -123,11 +123,13 @@ fn the_start_command_and_the_environment_count() {
         mlock(&[("disable_mlock = true", "ui = true"), (ENV, &variable("VAULT_DISABLE_MLOCK", "1"))]),
         ""
     );
-    assert_eq!(mlock(&[("disable_mlock = true", "disable_mlock = false")]), "risk mlock-denied");
+    let locks = ("disable_mlock = true", "disable_mlock = false");
     let privileged = ("allowPrivilegeEscalation: false", "privileged: true");
-    assert!(
-        !mlock(&[("disable_mlock = true", "disable_mlock = false"), privileged]).contains("mlock-denied")
-    );
+    let earlier = |edits: &[Edit]| problems(&checked_text(&as_vault(edits, "1.21.6")));
+    assert_eq!(earlier(&[locks]), "risk mlock-denied");
+    assert!(!earlier(&[locks, privileged]).contains("mlock-denied"));
+    assert_eq!(mlock(&[locks]), "outage mlock-denied");
+    assert!(mlock(&[locks, privileged]).contains("outage mlock-denied"));
 }
 
 #[test]

@@ -218,6 +218,12 @@ impl Commands for Kubernetes<'_> {
                 self.tag(side)
             ),
         };
+        let text = match self.set.applier {
+            Applier::Helm(_) | Applier::Kubectl if applied.is_some() => {
+                text + " Only the image changes, so apply any repair of your files first."
+            }
+            _ => text,
+        };
         let mut lines = match applied {
             Some(applied) => [edits.unwrap_or_default(), applied].concat(),
             None => vec![self.setting.own_command("APPLY", side, "applies your files with {}")],

@@ -8,7 +8,7 @@ mod setting;
 
 pub use setting::{Node, Setting, Side};
 
-use super::script::function;
+use super::script::{Script, function, printed_done};
 use vaultquake_model::platform::Platform;
 use vaultquake_model::{PlanStep, shell_quote};
 
@@ -139,8 +139,8 @@ impl Action {
         Some(PlanStep {
             title: title.into(),
             text: self.text,
-            commands: super::script::Script::default().platform(self.lines).finish(),
-            check: super::shell::printed_done(),
+            commands: Script::default().platform(self.lines).finish(),
+            check: printed_done(),
             otherwise: otherwise.into(),
             took_ms: None,
         })

@@ -119,6 +119,7 @@ impl Commands for Group<'_> {
             self.name()
         ));
         let mut functions = vec![
+            "export AWS_PAGER=".to_owned(),
             function("group", [group]),
             function("machines", [machines]),
             self.setting.send_from_here(&self.setting.address_at("$1")),
@@ -133,7 +134,7 @@ impl Commands for Group<'_> {
     }
 
     fn preconditions(&self) -> Vec<String> {
-        vec!["export AWS_PAGER=".to_owned(), "within 0 raft_id \"$(leader)\"".to_owned()]
+        vec!["within 0 raft_id \"$(leader)\"".to_owned()]
     }
 
     fn set_version(&self, side: Side) -> Action {
