@@ -47,12 +47,13 @@ impl Files<'_> {
             self.add(&finding, &mut review);
         }
         let whole_next = next.as_ref().filter(|next| is_whole(next, &upgraded));
+        let after = whole_next.unwrap_or(&upgraded);
         if self.from.product != self.to.product {
-            review.obstacles.extend(lacking_image(&platform, whole_next.unwrap_or(&upgraded), product));
+            review.obstacles.extend(lacking_image(&platform, after, product));
         }
-        review.cautions.extend(self.unread(whole_next.unwrap_or(&upgraded)));
+        review.cautions.extend(self.unread(after));
         // The way back runs on today's files.
-        let mut hazards: Vec<_> = whole_next.unwrap_or(&upgraded).upgrade_hazards.iter().collect();
+        let mut hazards: Vec<_> = after.upgrade_hazards.iter().collect();
         if whole_next.is_some() {
             hazards.extend(
                 upgraded.upgrade_hazards.iter().filter(|hazard| hazard.scope == HazardScope::WayBack),

@@ -78,6 +78,11 @@ pub fn function<L: AsRef<str>>(name: &str, body: impl IntoIterator<Item = L>) ->
     text + "}"
 }
 
+/// An `if` of the shell, whose commands run in turn.
+pub fn if_then(condition: &str, commands: impl IntoIterator<Item = String>) -> String {
+    format!("if {condition}; then\n  {}\nfi", in_turn(commands).replace('\n', "\n  "))
+}
+
 /// Commands of which each runs only if the one before has succeeded.
 pub fn in_turn(commands: impl IntoIterator<Item = String>) -> String {
     commands.into_iter().collect::<Vec<_>>().join(" &&\n")

@@ -4,7 +4,7 @@ use super::advice;
 use super::platforms::{self, Commands, Node, Setting, Side};
 use super::restore::Restore;
 use super::rollback;
-use super::script::{Script, function, in_turn, printed_done};
+use super::script::{Script, function, if_then, printed_done};
 use super::shell::{define_functions, set_variables};
 use vaultquake_model::platform::Platform;
 use vaultquake_model::{
@@ -392,6 +392,6 @@ within 10 leads {old} || return
             format!("within {} has {target} version:{old}", self.setting.wait_s),
             format!("unseal {target}"),
         ]);
-        format!("if ! has {target} version:{old}; then\n  {}\nfi", in_turn(lines).replace('\n', "\n  "))
+        if_then(&format!("! has {target} version:{old}"), lines)
     }
 }

@@ -35,6 +35,10 @@ impl Kubernetes<'_> {
         self.known_or(&self.set.container, "CONTAINER", "The name of the container with the server")
     }
 
+    fn application(&self, name: &Option<String>) -> String {
+        self.known_or(name, "APPLICATION", "The name of the Application of Argo CD")
+    }
+
     fn kubectl(&self, arguments: &str) -> String {
         format!("kubectl --context {} -n {} {arguments}", self.context(), self.namespace())
     }
@@ -109,8 +113,7 @@ impl Kubernetes<'_> {
         let context = self.context();
         match &self.set.applier {
             Applier::ArgoCd { application, namespace, .. } => {
-                let name =
-                    self.known_or(application, "APPLICATION", "The name of the Application of Argo CD");
+                let name = self.application(application);
                 let namespace =
                     self.known_or(namespace, "ARGO_NAMESPACE", "The namespace of that Application");
                 let context =
@@ -159,8 +162,7 @@ impl Kubernetes<'_> {
                 Some(vec![self.setting.variables.command("APPLY", "The command that applies your files")])
             }
             Applier::ArgoCd { application, syncs_itself: false, .. } => {
-                let name =
-                    self.known_or(application, "APPLICATION", "The name of the Application of Argo CD");
+                let name = self.application(application);
                 Some([commit(), vec![format!("argocd app sync {name}")]].concat())
             }
             Applier::ArgoCd { .. } | Applier::Flux { .. } => Some(commit()),
@@ -262,7 +264,10 @@ impl Commands for Kubernetes<'_> {
     fn require_empty(&self, setting: &Setting, node: &Node) -> String {
         let pod = self.target(node);
         let is_empty = format!("within {} has {pod} initialized:false", setting.wait_s);
-        let Some(claim) = self.set.claims.first().filter(|_| node.index > 0) else { return is_empty };
+        if node.index == 0 {
+            return is_empty;
+        }
+        let Some(claim) = self.set.claims.first() else { return is_empty };
         let found = self.kubectl(&format!("get pvc {claim}-{pod} --ignore-not-found -o name"));
         format!("claim=$({found}) &&\n{{ [ -z \"$claim\" ] || {is_empty}; }}")
     }

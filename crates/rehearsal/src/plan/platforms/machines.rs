@@ -43,10 +43,16 @@ impl Machines<'_> {
         shell_quote(of_files.unwrap_or(self.setting.product(side).name()))
     }
 
+    fn disable(&self, node: &Node, side: Side) -> String {
+        self.sudo(node, &format!("systemctl disable --now {}", self.unit(side)))
+    }
+
     /// After a move, a reboot must not start the other product.
     fn stop(&self, node: &Node, side: Side) -> String {
-        let verb = if self.setting.is_a_move() { "disable --now" } else { "stop" };
-        self.sudo(node, &format!("systemctl {verb} {}", self.unit(side)))
+        if self.setting.is_a_move() {
+            return self.disable(node, side);
+        }
+        self.sudo(node, &format!("systemctl stop {}", self.unit(side)))
     }
 
     fn start(&self, node: &Node, side: Side) -> String {
@@ -162,10 +168,7 @@ impl Commands for Machines<'_> {
             &format!("{}_ID", node.key),
             &meaning,
         );
-        vec![
-            self.sudo(node, &format!("systemctl disable --now {}", self.unit(side))),
-            format!("within {} remove_peer {id}", self.setting.wait_s),
-        ]
+        vec![self.disable(node, side), format!("within {} remove_peer {id}", self.setting.wait_s)]
     }
 
     fn undo_replacement(&self) -> Action {
@@ -225,7 +228,7 @@ impl Commands for Machines<'_> {
             }
         };
         let of_old_machine = |node: &Node| {
-            let stop = self.sudo(node, &format!("systemctl disable --now {}", self.unit(Side::Old)));
+            let stop = self.disable(node, Side::Old);
             format!("{{ [ -z \"$(status {})\" ] || {stop}; }}", self.target(node))
         };
         let old_machines = if self.is_replaced() { &self.setting.nodes[..] } else { &[] };

@@ -6,7 +6,7 @@
 
 use super::setting::path_word;
 use super::{Action, Commands, Node, Setting, Side};
-use crate::plan::script::{function, in_turn};
+use crate::plan::script::{function, if_then, in_turn};
 use vaultquake_model::platform::ScalingGroup;
 
 /// Each of these can end a machine.
@@ -185,8 +185,8 @@ impl Commands for Group<'_> {
         lines.push(format!("if ! runs {more}; then add_machine {old} && {join} && unseal \"$node\"; fi"));
         lines.push(format!("within {} healthy {more}", self.setting.wait_s));
         lines.extend(self.retire(&self.setting.nodes[0], Side::New));
-        let finish = in_turn(self.finish(Side::Old).lines).replace('\n', "\n  ");
-        lines.push(format!("if ! next_with {}; then\n  {finish}\nfi", self.setting.version(Side::New)));
+        let was_last = format!("! next_with {}", self.setting.version(Side::New));
+        lines.push(if_then(&was_last, self.finish(Side::Old).lines));
         let text = "This sets the template back, and replaces one new machine by an old one. Repeat it for each new \
                     machine, and the last time frees the group again. End one that has never joined with \
                     `terminate \"$node\"` first.";
@@ -223,15 +223,15 @@ impl Commands for Group<'_> {
              --query 'AutoScalingGroups[0].Instances[].InstanceId' --output text",
             self.name()
         ));
-        let leave = in_turn([
+        let leave = [
             self.aws("ec2 stop-instances --instance-ids $upgraded"),
             self.aws("ec2 wait instance-stopped --instance-ids $upgraded"),
             "group detach-instances --should-decrement-desired-capacity --instance-ids $upgraded".to_owned(),
-        ]);
+        ];
         vec![
             format!("upgraded=$({members})"),
             "group update-auto-scaling-group --min-size 0".to_owned(),
-            format!("if [ -n \"$upgraded\" ]; then\n  {}\nfi", leave.replace('\n', "\n  ")),
+            if_then("[ -n \"$upgraded\" ]", leave),
         ]
     }
 

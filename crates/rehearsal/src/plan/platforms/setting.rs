@@ -2,7 +2,7 @@
 
 use crate::plan::script::{Variables, function};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::platform::Platform;
+use vaultquake_model::platform::{Platform, VersionLines};
 use vaultquake_model::{CopyServer, PlannedCluster, PlannedNode, Product, UpgradeMethod, shell_quote};
 
 /// The shortest time for which a check waits for a node.
@@ -103,9 +103,14 @@ impl<'s> Setting<'s> {
         self.is_a_move() || self.cluster.has_new_files || self.cluster.has_new_plugins
     }
 
+    /// `None` if they are unknown, or if editing them is not enough.
+    fn version_lines(&self) -> Option<&VersionLines> {
+        if self.has_other_changes() { None } else { self.cluster.version_lines.as_ref() }
+    }
+
     /// The lines that write the version into the team's files. `None` if the operator has to change them.
     pub fn edit_files(&self, side: Side) -> Option<Vec<String>> {
-        let found = self.cluster.version_lines.as_ref().filter(|_| !self.has_other_changes())?;
+        let found = self.version_lines()?;
         let mut by_file = BTreeMap::<_, String>::new();
         for (file, line) in &found.lines {
             *by_file.entry(path_word(file)).or_default() += &format!(" {line}");
@@ -119,11 +124,9 @@ impl<'s> Setting<'s> {
     }
 
     /// `write_version VERSION FILE LINE…`, if [`Self::edit_files`] needs it. The end of a number matters,
-    /// because
-    /// 1.21.1 is also the beginning of 1.21.10.
+    /// because 1.21.1 is also the beginning of 1.21.10.
     pub fn write_version(&self) -> Option<String> {
-        self.edit_files(Side::New)?;
-        let written = self.cluster.version_lines.as_ref()?.written.clone();
+        let written = self.version_lines()?.written.clone();
         let versions = BTreeSet::from([written, self.version(Side::Old), self.version(Side::New)]);
         let pattern = Vec::from_iter(versions).join("|").replace('.', "\\.");
         let body = format!(
