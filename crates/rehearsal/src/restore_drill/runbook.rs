@@ -52,7 +52,11 @@ pub fn runbook(report: &RestoreReport, facts: &DrillFacts, cluster: &PlannedClus
         kept.join(", "),
     );
     let cluster = to_restore(cluster, report.voters.into());
-    for (number, step) in (1..).zip(steps(&cluster, &report.server, shares, restore_ms)?) {
+    let Contents { steps, untried } = contents(&cluster, &report.server, shares, restore_ms)?;
+    for sentence in untried {
+        text += &format!("\n{sentence}\n");
+    }
+    for (number, step) in (1..).zip(steps) {
         let script = step.script().join("\n").replace("```", "` ` `");
         let PlanStep { title, text: about, check, otherwise, .. } = step;
         text += &format!(
@@ -85,12 +89,18 @@ fn to_restore(cluster: &PlannedCluster, voters: usize) -> PlannedCluster {
     }
 }
 
-fn steps(
+struct Contents {
+    steps: Vec<PlanStep>,
+    /// Sentences on the commands that no test runs on a real platform.
+    untried: Vec<String>,
+}
+
+fn contents(
     cluster: &PlannedCluster,
     server: &CopyServer,
     shares: &KeyShares,
     restore_ms: f64,
-) -> Option<Vec<PlanStep>> {
+) -> Option<Contents> {
     let key_threshold = if shares.are_for_recovery { 0 } else { shares.needed };
     let setting = Setting::new(cluster, [server, server], key_threshold, restore_ms);
     let commands = platforms::commands(&setting)?;
@@ -107,7 +117,7 @@ fn steps(
     let functions = [restore.functions(), vec![LACKS.to_owned(), generate_root(shares)]].concat();
     let functions = define_functions(&setting, &*commands, functions);
     steps.splice(..0, [functions, set_variables(&setting, None)]);
-    Some(steps)
+    Some(Contents { steps, untried: commands.untried_in_runbook() })
 }
 
 /// The checks keep the later steps from a cluster that has data.
@@ -199,7 +209,7 @@ mod tests {
     fn written(product: &str, cluster: &PlannedCluster) -> Vec<PlanStep> {
         let server = CopyServer { product: product.into(), version: "2.0.1".into() };
         let shares = KeyShares { needed: 3, issued: 5, ..KeyShares::default() };
-        steps(&to_restore(cluster, 3), &server, &shares, 0.0).unwrap()
+        contents(&to_restore(cluster, 3), &server, &shares, 0.0).unwrap().steps
     }
 
     #[test]

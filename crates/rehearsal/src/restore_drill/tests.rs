@@ -1,13 +1,16 @@
 //! The judging of restore drills, on facts that are made up.
 
 use super::facts::{DrillFacts, NotRestored, ReadBack, Served, Unread, UnreadEntries};
-use super::judge_restore;
+use super::{judge_restore, runbook};
 use crate::backups::{Backups, Condition, Contents, LoggedWrites, SnapshotFile};
+use crate::copy::KeyShares;
 use crate::sandbox::RestoreDrill;
 use jiff::Timestamp;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
+use vaultquake_model::platform::{Applier, Platform, StatefulSet};
 use vaultquake_model::{
-    CopyServer, RestoreReport, SnapshotTimeSource, Span, StoredSize, Verdict, WriteRateSource,
+    CopyServer, PlannedCluster, PlannedNode, RestoreReport, SnapshotTimeSource, Span, StoredSize, Verdict,
+    WriteRateSource,
 };
 
 const HOUR_S: i64 = 3600;
@@ -187,4 +190,28 @@ fn a_hang_is_known_by_its_signal_and_not_by_a_line_of_progress() {
     };
     assert_eq!(verdict(|progress| progress.restore_hung()), Verdict::Inconclusive);
     assert_eq!(verdict(|progress| progress.step("the restore hangs", Duration::ZERO)), Verdict::Fail);
+}
+
+#[test]
+fn the_runbook_says_before_its_steps_which_of_their_lines_were_never_run() {
+    let introduction = |applier| {
+        let cluster = PlannedCluster {
+            platform: Some(Platform::Kubernetes(StatefulSet { applier, ..StatefulSet::default() })),
+            nodes: (1..=3).map(PlannedNode::unnamed).collect(),
+            ..PlannedCluster::default()
+        };
+        let shares = KeyShares { needed: 3, issued: 5, ..KeyShares::default() };
+        let facts = DrillFacts { shares: Some(shares), ..DrillFacts::default() };
+        let page = runbook(&judged(|_, _| {}), &facts, &cluster).unwrap();
+        page.split_once("**1. ").unwrap().0.to_owned()
+    };
+    let argo_cd = Applier::ArgoCd { application: None, namespace: None, syncs_itself: true };
+    let flux = Applier::Flux { kind: "helmrelease".into(), name: None, namespace: None };
+    for (applier, name) in [(argo_cd, "Argo CD"), (flux, "Flux")] {
+        let text = introduction(applier);
+        assert!(text.contains(&format!("The lines for {name} follow its documentation")), "{text}");
+    }
+    for applier in [Applier::Kubectl, Applier::Unknown] {
+        assert!(!introduction(applier).contains("never run"));
+    }
 }

@@ -339,4 +339,8 @@ impl Commands for Kubernetes<'_> {
         };
         vec![format!("The lines for {what} follow its documentation, and were never run on a real cluster.")]
     }
+
+    fn untried_in_runbook(&self) -> Vec<String> {
+        if self.set.applier == Applier::Kubectl { Vec::new() } else { self.untried() }
+    }
 }

@@ -113,6 +113,11 @@ pub trait Commands {
 
     /// Sentences on the commands that no test runs on a real platform.
     fn untried(&self) -> Vec<String>;
+
+    /// Those of [`Self::untried`] that concern a runbook, which never sets a version.
+    fn untried_in_runbook(&self) -> Vec<String> {
+        self.untried()
+    }
 }
 
 /// `None` for a platform without commands.
