@@ -2,7 +2,7 @@
 
 use crate::{Code, Finding, Harm, SourceLocation};
 use vaultquake_configcheck::Release;
-use vaultquake_model::Product;
+use vaultquake_model::{Product, repository_and_tag};
 
 #[derive(Clone, Debug)]
 pub struct ServerImage {
@@ -31,15 +31,10 @@ impl ServerImage {
         Release::new(of_image.product, &of_image.version?)
     }
 
-    fn repository_and_tag(&self) -> (&str, &str) {
-        let name = self.name.split('@').next().unwrap_or_default();
-        name.rsplit_once(':').filter(|(_, tag)| !tag.contains('/')).unwrap_or((name, "latest"))
-    }
-
     /// Why the image with this tag does not start, or the one in the files if none is given.
     pub(crate) fn failure(&self, tag: Option<&str>, locks_memory: bool) -> Option<Finding> {
-        let (repository, written) = self.repository_and_tag();
-        let tag = tag.unwrap_or(written);
+        let (repository, written) = repository_and_tag(&self.name);
+        let tag = tag.or(written).unwrap_or("latest");
         let is_community = repository.ends_with("hashicorp/vault");
         let is_official = is_community || repository.ends_with("hashicorp/vault-enterprise");
         let cannot_lock = is_official

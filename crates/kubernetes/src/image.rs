@@ -3,6 +3,7 @@
 use std::fmt;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
+use vaultquake_model::repository_and_tag;
 
 /// `[HOST[:PORT]/]PATH[:TAG][@DIGEST]`, by the grammar of container registries.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,11 +19,8 @@ const PRERELEASES: [&str; 4] = ["alpha", "beta", "dev", "rc"];
 impl Image {
     /// Kubernetes accepts any text as an image. Only the node refuses it, when the old pod is gone.
     pub fn parse(text: &str) -> Result<Self> {
-        let (rest, digest) = text.split_once('@').map_or((text, None), |(rest, digest)| (rest, Some(digest)));
-        let (repository, tag) = match rest.rsplit_once(':') {
-            Some((repository, tag)) if !tag.contains('/') => (repository, Some(tag)),
-            _ => (rest, None),
-        };
+        let digest = text.split_once('@').map(|(_, digest)| digest);
+        let (repository, tag) = repository_and_tag(text);
         let reason = if !is_repository(repository) {
             "its name must be like `quay.io/openbao/openbao`, in lower case and without a scheme"
         } else if tag.is_some_and(|tag| tag.contains('+')) {

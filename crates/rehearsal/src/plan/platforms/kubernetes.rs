@@ -3,7 +3,7 @@
 use super::{Action, Commands, Node, Setting, Side, list_nodes, move_store};
 use crate::plan::script::{function, in_turn};
 use vaultquake_model::platform::{Applier, HelmRelease, StatefulSet};
-use vaultquake_model::{Version, shell_quote};
+use vaultquake_model::{Version, repository_and_tag, shell_quote};
 
 /// Argo CD and Flux look for a new commit every few minutes.
 const COMMIT_ARRIVES_S: u64 = 600;
@@ -45,7 +45,8 @@ impl Kubernetes<'_> {
 
     /// The repository and the tag of the image in the files.
     fn image(&self) -> Option<(&str, &str)> {
-        self.set.image.as_ref()?.split('@').next()?.rsplit_once(':').filter(|(_, tag)| !tag.contains('/'))
+        let (repository, tag) = repository_and_tag(self.set.image.as_ref()?);
+        Some((repository, tag?))
     }
 
     /// It keeps an ending such as `-ent` or `-ubi`.
