@@ -1,7 +1,6 @@
 //! Machines with SSH and systemd, which are upgraded in place or replaced by hand.
 
-use super::{Action, Commands, Node, Setting, Side, list_nodes, move_store};
-use crate::plan::script::function;
+use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side, list_nodes, move_store};
 use vaultquake_model::{UpgradeMethod, shell_quote};
 
 /// The configuration that the unit of OpenBao's package reads.
@@ -119,7 +118,7 @@ impl Commands for Machines<'_> {
         let targets = nodes.iter().chain(new_machines).map(|node| self.target(node));
         let mut functions = vec![list_nodes(targets), self.setting.send_from_here("$1")];
         if self.is_replaced() {
-            functions.push(function("remove_peer", [r#"on "$(leader)" operator raft remove-peer "$1""#]));
+            functions.push(REMOVE_PEER.to_owned());
         }
         functions
     }

@@ -12,6 +12,9 @@ use super::script::{Script, function, printed_done};
 use vaultquake_model::platform::Platform;
 use vaultquake_model::{PlanStep, shell_quote};
 
+/// `remove_peer ID`, for the platforms that replace machines.
+const REMOVE_PEER: &str = r#"remove_peer() { on "$(leader)" operator raft remove-peer "$1"; }"#;
+
 /// Lines for a shell, with the sentences that an operator needs for them.
 #[derive(Default)]
 pub struct Action {

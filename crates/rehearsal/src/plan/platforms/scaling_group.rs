@@ -5,7 +5,7 @@
 //! refresh.
 
 use super::setting::path_word;
-use super::{Action, Commands, Node, Setting, Side};
+use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side};
 use crate::plan::script::{function, if_then, in_turn};
 use vaultquake_model::platform::ScalingGroup;
 
@@ -21,7 +21,7 @@ const FUNCTIONS: [&str; 6] = [
   on "$(leader)" operator raft list-peers |
     awk -v address="$1:" -v name="ip-${1//./-}." 'index($2, address) == 1 || index($2, name) == 1 { print $1 }' | grep .
 }"#,
-    r#"remove_peer() { on "$(leader)" operator raft remove-peer "$1"; }"#,
+    REMOVE_PEER,
     r#"next_with() {
   local node
   for node in $(nodes); do has "$node" "version:$1" && ! has "$node" is_self:true && echo "$node" && return; done
