@@ -18,13 +18,12 @@ use vaultquake_driver::write_reports::REHEARSAL_JSON;
 use vaultquake_intake::running::{Member, Record};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::platform::Platform;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
     Acceptance, PlannedCluster, PlannedNode, Provenance, RehearsalReport, ResourceKind, Seen, UpgradeMethod,
     UpgradePlan, UpgradeReport, bail, enterprise_edition,
 };
-use vaultquake_rehearsal::plan::write_instructions;
+use vaultquake_rehearsal::plan::{looks_nodes_up, write_instructions};
 use vaultquake_rehearsal::verdict::forget_record;
 use vaultquake_report as report;
 use vaultquake_report::document::{self, ParagraphKind::Normal, banner, group, list};
@@ -49,7 +48,7 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
     let versions = [&*sheet.copy.from.version, &*sheet.copy.to.version];
     let mut found = differences(&sheet.copy, &plan, &today);
     found.extend(obstacles(&today.record, &versions));
-    found.extend(name_leader(&mut plan.cluster, &today));
+    found.extend(name_leader(&mut plan.cluster, &today, &sheet.copy));
     found.extend(mark_upgraded(&mut plan.cluster, &today, &sheet.copy.to.version));
     found.extend(of_earlier_release(&plan.cluster, sheet.twin.as_ref()));
     found.retain(|(name, _)| !accepted.iter().any(|entry| entry.what.names_obstacle(name)));
@@ -183,7 +182,7 @@ fn of_earlier_release(cluster: &PlannedCluster, twin: Option<&Provenance>) -> Op
 }
 
 /// Steps that take another node for the leader would stop the real one first.
-fn name_leader(cluster: &mut PlannedCluster, today: &Today) -> Option<Obstacle> {
+fn name_leader(cluster: &mut PlannedCluster, today: &Today, sheet: &UpgradeReport) -> Option<Obstacle> {
     let leader = today.record.nodes.first().map_or("", |report| &report.node);
     let of_raft = today.leader["leader_cluster_address"].as_str().and_then(Address::parse);
     let of_raft = of_raft.map(|address| PlannedNode::placeholder(address.host));
@@ -201,8 +200,7 @@ fn name_leader(cluster: &mut PlannedCluster, today: &Today) -> Option<Obstacle> 
         return None;
     }
     let planned = cluster.nodes.get(cluster.leader)?;
-    if matches!(cluster.platform, Some(Platform::ScalingGroup(_))) {
-        // Its steps look the leader up themselves.
+    if looks_nodes_up(cluster, sheet) {
         return None;
     }
     Some(if planned.name() == PlannedNode::unnamed(cluster.leader + 1).name() {
@@ -357,6 +355,7 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
+    use vaultquake_model::platform::Platform;
 
     #[test]
     fn the_leader_must_be_known_unless_the_steps_have_placeholders() {
@@ -368,6 +367,7 @@ mod tests {
             servers: Value::Null,
             mount_tables: Default::default(),
         };
+        let sheet = vaultquake_rehearsal::verdict::judge(&vaultquake_model::testing::copy_facts(), false);
         let named = |hosts: [&str; 2]| {
             let node = |host: &str| PlannedNode {
                 address: format!("https://{host}:8200"),
@@ -378,10 +378,17 @@ mod tests {
                 method: UpgradeMethod::Pods,
                 ..Default::default()
             };
-            (name_leader(&mut cluster, &today).map(|(_, finding)| finding.verdict), cluster.leader)
+            (name_leader(&mut cluster, &today, &sheet).map(|(_, finding)| finding.verdict), cluster.leader)
         };
         assert_eq!([["x", "b"], ["x", "c"]].map(named), [(None, 1); 2]);
         assert_eq!([["x", "d"], ["NODE_1", "NODE_2"]].map(named), [(Some(Inconclusive), 0), (Some(Pass), 0)]);
+
+        let mut group = PlannedCluster {
+            nodes: vec![PlannedNode::placeholder("x".into())],
+            platform: Some(Platform::ScalingGroup(Default::default())),
+            ..Default::default()
+        };
+        assert!(name_leader(&mut group, &today, &sheet).is_none());
     }
 
     #[test]

@@ -19,6 +19,6 @@ mod tests;
 mod timeline;
 mod what_ran;
 
-pub use steps::write_instructions;
+pub use steps::{looks_nodes_up, write_instructions};
 pub use timeline::timeline;
 pub(crate) use what_ran::{add_what_ran, split_at_undo};

@@ -22,6 +22,12 @@ pub fn write_instructions(plan: &mut UpgradePlan, UpgradeReport { from, to, .. }
     plan.instructions = instructions(&plan.cluster, &plan.procedure, [from, to]);
 }
 
+/// Whether the steps for this cluster find its leader by themselves, whichever node the plan names.
+pub fn looks_nodes_up(cluster: &PlannedCluster, UpgradeReport { from, to, .. }: &UpgradeReport) -> bool {
+    let setting = Setting::new(cluster, [from, to], 0, 0.0);
+    platforms::commands(&setting).is_some_and(|commands| commands.looks_nodes_up())
+}
+
 pub(super) fn instructions(
     cluster: &PlannedCluster,
     procedure: &Procedure,
@@ -180,9 +186,10 @@ within 10 leads {old} || return
         }
         self.restore.log_in(&mut script);
         script.request("leader");
-        let leader = match self.setting.platform {
-            Platform::ScalingGroup(_) => String::new(),
-            _ => format!(" The steps expect {} to lead.", self.name(self.leader())),
+        let leader = if self.commands.looks_nodes_up() {
+            String::new()
+        } else {
+            format!(" The steps expect {} to lead.", self.name(self.leader()))
         };
         PlanStep {
             title: "Check the cluster".into(),
@@ -332,7 +339,7 @@ within 10 leads {old} || return
         let mut script = Script::default();
         script.request(self.healthy(1));
         let role = if turn.led { "leader" } else { "standby" };
-        let title = if matches!(self.setting.platform, Platform::ScalingGroup(_)) {
+        let title = if self.commands.looks_nodes_up() {
             format!("Retire {} old {role}", if turn.led { "the" } else { "an" })
         } else {
             script.request(format!("within 0 may_stop {}", self.commands.target(node)));

@@ -26,6 +26,11 @@ pub trait Commands {
     /// The word by which `on` knows the node.
     fn target(&self, node: &Node) -> String;
 
+    /// Whether the shell finds the leader and the next node by itself, so that no step names a node.
+    fn looks_nodes_up(&self) -> bool {
+        false
+    }
+
     /// `nodes`, which prints all targets, and `send TARGET ARGUMENTS`, which runs the server's program for
     /// one with `TOKEN` and with its standard input. Any further functions are the platform's own.
     fn functions(&self) -> Vec<String>;

@@ -110,6 +110,10 @@ impl Commands for Group<'_> {
         "\"$node\"".to_owned()
     }
 
+    fn looks_nodes_up(&self) -> bool {
+        true
+    }
+
     fn functions(&self) -> Vec<String> {
         let group =
             self.aws(&format!("autoscaling \"$1\" --auto-scaling-group-name {} \"${{@:2}}\"", self.name()));
