@@ -8,6 +8,8 @@ use crate::operation_notes::read_unless;
 use crate::running::api_location;
 use crate::shell::has_gap;
 use crate::{Deployment, Fact, FileRole, Located, Safeguard, Source, Tree, rules};
+use regex_lite::Regex;
+use std::sync::LazyLock;
 use vaultquake_rules::Uncertain;
 use vaultquake_rules::details::{BRIEF_DAYS, BackupJob, Bucket, Kept, KmsKey, Upload};
 
@@ -29,6 +31,13 @@ const VOLUME_BACKUPS: [&str; 6] = ["velero", "kasten", "k8up", "volsync", "volum
 /// With one of these, something other than an alert rule may watch the job.
 const WATCHERS: [&str; 7] =
     ["ping", "healthchecks", "cronitor", "nosnch", "heartbeat", "mailto", "onfailure"];
+
+/// The type and the name of a resource or a data source, where Terraform declares it or refers to it.
+static RESOURCE: LazyLock<Regex> = LazyLock::new(|| {
+    let declared = r#"\b(?:resource|data)\s+"[\w-]+"\s+""#;
+    let referred_to = r"(?:^|[^\w.])(?:data\.)?[a-z0-9]+_\w+\.";
+    Regex::new(&format!(r"({declared}|{referred_to})[\w-]+")).expect("it is valid")
+});
 
 /// Adds the safeguards that hold. The rules find those that are missing.
 pub(crate) fn add_safeguards(deployment: &mut Deployment, setting: &ClusterSetting, tree: &Tree) {
@@ -63,6 +72,16 @@ fn uses(source: &Source, words: &[&str]) -> bool {
     has_word(&source.code_if_it_has(words), words)
 }
 
+/// The code of a file that may mount a remote file system. It lacks the names of Terraform's resources,
+/// because a team chooses those freely.
+fn code_with_remote_mount(source: &Source) -> Option<String> {
+    let mut code = source.code_if_it_has(&REMOTE_MOUNTS);
+    if source.file.extension().is_some_and(|ending| ending == "tf" || ending == "tofu") {
+        code = RESOURCE.replace_all(&code, "$1").into_owned();
+    }
+    if has_word(&code, &REMOTE_MOUNTS) { Some(code) } else { None }
+}
+
 fn only<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     let only = items.next()?;
     if items.next().is_some() { None } else { Some(only) }
@@ -85,8 +104,9 @@ fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncerta
     }
     let location = job.never_sent.clone()?;
     if job.is_in_container {
-        let may_leave =
-            tree.sources().any(|source| uses(source, &REMOTE_MOUNTS) || uses(source, &VOLUME_BACKUPS));
+        let may_leave = tree
+            .sources()
+            .any(|source| code_with_remote_mount(source).is_some() || uses(source, &VOLUME_BACKUPS));
         let guess = if may_leave { Some("their volume is neither remote nor backed up") } else { None };
         return Some(Uncertain::new(Located { value: Kept::InKubernetes, location }, guess));
     }
@@ -99,8 +119,8 @@ fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncerta
             .any(|word| folders.contains(&word.trim_end_matches('/')))
     };
     let mut guess = None;
-    for source in tree.sources().filter(|source| uses(source, &REMOTE_MOUNTS)) {
-        let code = source.code_if_it_has(&REMOTE_MOUNTS);
+    for source in tree.sources() {
+        let Some(code) = code_with_remote_mount(source) else { continue };
         let mut mounts = code.lines().filter(|line| has_word(line, &REMOTE_MOUNTS));
         let mut units = code.lines().filter(|line| line.starts_with("Where="));
         if mounts.clone().any(names_folder) || units.any(names_folder) {

@@ -62,6 +62,25 @@ fn each_weakness_on_a_cloud_adds_its_finding() {
 }
 
 #[test]
+fn the_type_of_a_resource_can_suggest_a_remote_mount_but_its_name_cannot() {
+    let on_node = Files::of("cloud").edited("aws s3 cp $file s3://kept/raft/", "");
+    for (terraform, code) in [
+        (r#"resource "aws_vpc" "nfs" {}"#, "backup-on-store-disk"),
+        (r#"data "aws_vpc" "old-nfs" {}"#, "backup-on-store-disk"),
+        (r#"locals { ids = [aws_vpc.nfs.id, data.aws_vpc.efs.id] }"#, "backup-on-store-disk"),
+        (r#"resource "aws_efs_file_system" "shared" {}"#, "backup-on-store-disk?"),
+        (r#"locals { share = var.shared_storage.nfs }"#, "backup-on-store-disk?"),
+        (
+            r#"locals { mount = "mount -t nfs ${aws_instance.nas.private_ip}:/ ${var.at}" }"#,
+            "backup-on-store-disk?",
+        ),
+    ] {
+        let found = codes(&on_node.clone().with("more.tf", terraform));
+        assert!(found.contains(code), "{terraform}: {found:?}");
+    }
+}
+
+#[test]
 fn a_bucket_or_a_key_that_only_its_name_suggests_gives_a_question() {
     let cloud = Files::of("cloud");
     let deletable = |code| [["force_destroy = false", "force_destroy = true", code]];
