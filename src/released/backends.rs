@@ -86,7 +86,10 @@ impl DockerCluster {
         Self(self.0.with_links(options))
     }
     forward! { gateway() -> std::net::Ipv4Addr; }
-    forward! { async: container(id: &NodeId) -> Done<docker::NodeContainer>; tear_down() -> Result<(), String>; }
+    forward! { async: container(id: &NodeId) -> Done<docker::NodeContainer>; }
+    pub async fn tear_down(&self) -> Result<(), String> {
+        Ok(self.0.tear_down().await?)
+    }
 }
 
 impl AttachCluster {
@@ -162,9 +165,12 @@ impl CopiedCluster {
     ) -> Result<Credentials, BootstrapError> {
         self.0.bring_up(cluster, vaultquake_run::snapshot_copy::Joining::ByApi { ca_file }, progress).await
     }
+    pub fn prove_isolation(&self, ahead_of: &str) -> Result<(), String> {
+        Ok(self.0.prove_isolation(ahead_of)?)
+    }
     forward! {
         access() -> Credentials; seal_stanza() -> Option<&str>; kms_open() -> KmsOpen; kms_close_for_good() -> ();
-        kms_opening() -> Option<KmsOpening>; blame_kms(facts: &mut CopyFacts) -> (); prove_isolation(ahead_of: &str) -> Result<(), String>;
+        kms_opening() -> Option<KmsOpening>; blame_kms(facts: &mut CopyFacts) -> ();
         broke_off(stage: CopyStage, by: Cause, why: String) -> (); stop_reading() -> Option<ReadSoFar>; was_upgraded() -> bool;
         find_leak(folder: &RunFolder) -> io::Result<Option<String>>; memory_until(node: &NodeId, moment: Instant) -> Option<u64>;
         read_logs() -> ();

@@ -174,7 +174,7 @@ pub fn estimated_duration(scenario: &Scenario, backend: SuiteBackend) -> Span {
     files::estimated_duration(&scenario.inner(), backend)
 }
 pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Result<String, String> {
-    files::as_file(&scenario.inner(), blueprint_beside, notes)
+    Ok(files::as_file(&scenario.inner(), blueprint_beside, notes)?)
 }
 pub fn disk_needs(timeline: &[Step]) -> Vec<Disk> {
     fault::disk_needs(&all_inner(timeline))

@@ -141,7 +141,7 @@ impl Bench {
                             done += 1;
                             let outcome = in_short(&result, job.variant.upper_bound(job.event));
                             self.console.line(&format!("{}: {outcome} ({})", job.name(), status(done)));
-                            job.variant.record(job.event, result.map_err(|unusable| unusable.reason));
+                            job.variant.record(job.event, result.map_err(|unusable| unusable.reason.into()));
                         }
                     }
                 }
@@ -164,7 +164,7 @@ impl Bench {
         waiting.retain(|job| {
             let obstacle =
                 job.variant.cannot_set_up(job.event).then_some(FILE_FAILS).or(self.obstacle(job.length()));
-            obstacle.inspect(|reason| job.variant.record(job.event, Err((*reason).to_owned()))).is_none()
+            obstacle.inspect(|reason| job.variant.record(job.event, Err((*reason).into()))).is_none()
         });
     }
 

@@ -239,14 +239,15 @@ impl Session<'_> {
             let mut sized = self.variant_in(&setting, label, current.deployment.clone())?;
             sized.violations = current.violations.clone();
             self.bench.run(&format!("a takeover with {}", trial.fill.words()), [(&sized, Event::Takeover)]);
-            let reading =
-                sized.readings(Event::Takeover).pop().ok_or_else(|| sized.why_not_run(Event::Takeover));
-            current.record(Event::Takeover, reading.clone());
-            let Ok(reading) = reading else { return Ok(()) };
+            let Some(reading) = sized.readings(Event::Takeover).pop() else {
+                current.record(Event::Takeover, Err(sized.why_not_run(Event::Takeover).into()));
+                return Ok(());
+            };
+            current.record(Event::Takeover, Ok(reading.clone()));
             let Some(run) = takeover::measured(trial, &reading) else {
                 let reason =
                     format!("a new leader did not finish loading in time; see {}", reading.run.display());
-                current.record(Event::Takeover, Err(reason));
+                current.record(Event::Takeover, Err(reason.into()));
                 return Ok(());
             };
             runs.push(run);

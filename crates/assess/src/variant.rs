@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 use vaultquake_intake::{Deployment, Event};
+use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, FileFailure};
 use vaultquake_twin::{Sources, Twin};
 
@@ -85,12 +86,12 @@ impl Variant {
             && self.deployment.findings.iter().any(|finding| finding.shown_by == Some(event))
     }
 
-    pub fn record(&self, event: Event, result: Result<DrillResult, String>) {
+    pub fn record(&self, event: Event, result: Result<DrillResult>) {
         let mut all = self.results.lock().unwrap();
         let results = all.entry(event).or_default();
         match result {
             Ok(reading) => results.readings.push(reading),
-            Err(error) => results.last_error = Some(error),
+            Err(error) => results.last_error = Some(error.to_string()),
         }
     }
 

@@ -309,8 +309,10 @@ impl CaseContext {
         if self.subject.cluster.is_none() {
             return Err(CaseError::NotJudged("a Kubernetes API that the server can reach".to_owned()));
         }
-        let start = || async { Kubernetes::start(self.subject.gateway).await.map(Arc::new) };
-        self.subject.kubernetes.get_or_init(start).await.clone().map_err(CaseError::Broken)
+        let start = || async {
+            Kubernetes::start(self.subject.gateway).await.map(Arc::new).map_err(CaseError::Broken)
+        };
+        self.subject.kubernetes.get_or_init(start).await.clone()
     }
 
     /// Runs `done` after the case has ended in any way and its mounts and policies are gone.

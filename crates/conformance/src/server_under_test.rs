@@ -61,7 +61,7 @@ pub struct ServerUnderTest {
     /// For a cluster that Vaultquake started.
     access: Option<Credentials>,
     pub(super) database: OnceCell<Checked<Arc<Database>>>,
-    pub(super) kubernetes: OnceCell<Result<Arc<Kubernetes>, String>>,
+    pub(super) kubernetes: OnceCell<Checked<Arc<Kubernetes>>>,
     pub(super) kms: OnceCell<Checked<Arc<AwsKms>>>,
     prefix: String,
     pub(super) made: ResourceLog,
@@ -322,7 +322,7 @@ impl ServerUnderTest {
     pub async fn tear_down(&self) -> Result<(), SubjectError> {
         self.spares.end_all();
         if let Some(docker) = &self.docker {
-            return docker.tear_down().await.map_err(SubjectError::Failed);
+            return docker.tear_down().await.map_err(|error| SubjectError::Failed(error.into()));
         }
         if let Some(cluster) = &self.cluster {
             cluster.shut_down().await;

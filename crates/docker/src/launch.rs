@@ -68,6 +68,6 @@ impl ContainerCluster for DockerCluster {
     }
 
     async fn tear_down(&self) -> Result<()> {
-        Ok(Self::tear_down(self).await?)
+        Self::tear_down(self).await
     }
 }

@@ -261,7 +261,7 @@ impl KubeApi {
         let what = format!("a command in {pod}");
         let running = async {
             let process = self.start_in(pod, container, command, input.is_some(), &what).await?;
-            Self::wait_for_end(process, input).await.map_err(|error| KubeError::failed(&what, error))
+            Self::wait_for_end(process, input, &what).await
         };
         let done = tokio::time::timeout(within, running).await;
         done.map_err(|_| KubeError::failed(&what, format!("not done within {} s", within.as_secs())))?
@@ -310,7 +310,11 @@ impl KubeApi {
         if errors.is_empty() { Ok(()) } else { Err(KubeError::failed(&what, errors.trim())) }
     }
 
-    async fn wait_for_end(mut process: AttachedProcess, input: Option<&[u8]>) -> Result<ExecOutput, String> {
+    async fn wait_for_end(
+        mut process: AttachedProcess,
+        input: Option<&[u8]>,
+        what: &str,
+    ) -> Result<ExecOutput> {
         let (mut stdout, mut stderr) = process.stdout().zip(process.stderr()).expect("both were asked for");
         let status = process.take_status();
         let mut stdin = process.stdin();
@@ -332,7 +336,8 @@ impl KubeApi {
         let stderr = String::from_utf8_lossy(&err).trim().to_owned();
         let Some(status) = status else {
             let broken = wrote.and(read).and(read_too).err();
-            return Err(broken.map_or("the connection ended early".to_owned(), |error| error.to_string()));
+            let reason = broken.map_or("the connection ended early".to_owned(), |error| error.to_string());
+            return Err(KubeError::failed(what, reason));
         };
         let is_success = status.status.as_deref() == Some("Success");
         let failed =

@@ -30,7 +30,7 @@ impl RunsDrills for Scripted {
                     .iter()
                     .any(|file| file.edited.text.contains("performance_multiplier")),
             };
-            variant.record(event, self.0(&run).ok_or_else(|| "the time limit was reached".to_owned()));
+            variant.record(event, self.0(&run).ok_or_else(|| "the time limit was reached".into()));
         }
     }
 }

@@ -10,6 +10,8 @@ use serde_json::json;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use vaultquake_client::{Client, wait_until};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 const EVERY: Duration = Duration::from_millis(25);
 
@@ -68,7 +70,7 @@ fn is_final(errors: &str) -> bool {
 
 /// Whether the node accepted the key that was posted when it already had `before` keys. An error says that
 /// the seal status does not show it.
-async fn accepted_key(client: &Client, before: usize, threshold: usize) -> Result<bool, String> {
+async fn accepted_key(client: &Client, before: usize, threshold: usize) -> Result<bool> {
     let status = client.get("sys/seal-status").await?.body;
     let progress = status["progress"].as_u64().ok_or("its seal status contains no progress")? as usize;
     let is_last = before + 1 == threshold;
@@ -77,13 +79,13 @@ async fn accepted_key(client: &Client, before: usize, threshold: usize) -> Resul
         // With a threshold of one, the progress does not show whether the key was accepted, so the key is not
         // posted again.
         (false, true) if threshold == 1 => {
-            Err("it is still sealed, but may have accepted the key".to_owned())
+            bail!("it is still sealed, but may have accepted the key")
         }
         (false, true) => Ok(false),
         // The last key resets the progress to zero while the node unseals itself.
         (false, false) if is_last => Ok(true),
         (false, false) => {
-            Err(format!("it reports {progress} accepted keys, and had accepted {before} before"))
+            bail!("it reports {progress} accepted keys, and had accepted {before} before")
         }
     }
 }

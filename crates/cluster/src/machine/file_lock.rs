@@ -37,6 +37,9 @@ pub struct FileLock {
     file: File,
 }
 
+/// The name of the process that has a lock.
+struct Holder(String);
+
 impl FileLock {
     /// Waits up to `wait_max` for the lock. `waiting` receives the holder's name at once and then every five
     /// seconds.
@@ -50,7 +53,7 @@ impl FileLock {
         loop {
             let holder = match Self::attempt(path)? {
                 Ok(lock) => return Ok(lock),
-                Err(holder) => holder,
+                Err(Holder(name)) => name,
             };
             let waited = began.elapsed();
             if waited >= wait_max {
@@ -71,11 +74,11 @@ impl FileLock {
 
     /// The name of the holder; `None` if the lock is free.
     pub fn holder(path: &Path) -> Result<Option<String>, LockError> {
-        Ok(Self::attempt(path)?.err())
+        Ok(Self::attempt(path)?.err().map(|Holder(name)| name))
     }
 
     /// Takes the lock, or returns the name of the holder.
-    fn attempt(path: &Path) -> Result<Result<Self, String>, LockError> {
+    fn attempt(path: &Path) -> Result<Result<Self, Holder>, LockError> {
         loop {
             let file = open_lock_file(path)?;
             match flock(&file, FlockOperation::NonBlockingLockExclusive) {
@@ -86,7 +89,7 @@ impl FileLock {
                 // A cleaner of temporary files has deleted our file. The next process would create and lock a
                 // new one, so we must lock that new file too.
                 Ok(()) => {}
-                Err(Errno::WOULDBLOCK) => return Ok(Err(read_holder(file))),
+                Err(Errno::WOULDBLOCK) => return Ok(Err(Holder(read_holder(file)))),
                 Err(Errno::INTR) => {}
                 Err(errno) => return Err(LockError::Lock { path: path.to_owned(), source: errno.into() }),
             }

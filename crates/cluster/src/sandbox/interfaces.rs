@@ -1,6 +1,8 @@
 //! Lists the kernel's network interfaces.
 
 use std::io;
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// The kernel's list for the namespace of this process.
 const LIST: &str = "/proc/self/net/dev";
@@ -10,23 +12,22 @@ const LOOPBACK: &str = "lo";
 pub fn sealed_off() -> Result<Vec<String>, String> {
     let read = std::fs::read_to_string(LIST).and_then(|text| interfaces_of(&text));
     let found = read.map_err(|error| format!("the kernel does not list its network interfaces: {error}"))?;
-    judge(found)
+    Ok(judge(found)?)
 }
 
-fn judge(found: Vec<String>) -> Result<Vec<String>, String> {
+fn judge(found: Vec<String>) -> Result<Vec<String>> {
     if found == [LOOPBACK] {
         return Ok(found);
     }
     let others: Vec<_> = found.iter().filter(|name| *name != LOOPBACK).map(String::as_str).collect();
-    Err(if others.is_empty() {
-        "the network interface lo is missing".to_owned()
-    } else {
-        format!(
-            "there are other network interfaces than lo: {}; if the kernel adds them to every new \
-             namespace, prevent it with sysctl net.core.fb_tunnels_only_for_init_net=2",
-            others.join(", ")
-        )
-    })
+    if others.is_empty() {
+        bail!("the network interface lo is missing");
+    }
+    bail!(
+        "there are other network interfaces than lo: {}; if the kernel adds them to every new \
+         namespace, prevent it with sysctl net.core.fb_tunnels_only_for_init_net=2",
+        others.join(", ")
+    )
 }
 
 /// Two lines of headings, then a line for each interface that begins with its name and a colon.
@@ -50,17 +51,17 @@ mod tests {
     const HEADINGS: &str =
         "Inter-|   Receive                |  Transmit\n face |bytes    packets errs drop|bytes\n";
 
-    fn judged(lines: &str) -> Result<Vec<String>, String> {
-        interfaces_of(&format!("{HEADINGS}{lines}")).map_err(|error| error.to_string()).and_then(judge)
+    fn judged(lines: &str) -> Result<Vec<String>> {
+        judge(interfaces_of(&format!("{HEADINGS}{lines}"))?)
     }
 
     #[test]
     fn only_the_loopback_alone_is_no_way_out() {
-        assert_eq!(judged("    lo:       0       0    0\n"), Ok(vec!["lo".to_owned()]));
-        let reason = judged("    lo: 0 0\n  eth0:12345 7\n").unwrap_err();
+        assert_eq!(judged("    lo:       0       0    0\n").unwrap(), ["lo"]);
+        let reason = judged("    lo: 0 0\n  eth0:12345 7\n").unwrap_err().to_string();
         assert!(reason.contains("other network interfaces than lo: eth0;"), "{reason}");
-        assert!(judged("tunl0: 0 0\n    lo: 0 0\n").unwrap_err().contains("tunl0"));
-        assert!(judged("").unwrap_err().contains("lo is missing"));
+        assert!(judged("tunl0: 0 0\n    lo: 0 0\n").unwrap_err().to_string().contains("tunl0"));
+        assert!(judged("").unwrap_err().to_string().contains("lo is missing"));
     }
 
     #[test]

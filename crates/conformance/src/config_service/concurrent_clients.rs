@@ -7,6 +7,8 @@ use serde_json::{Value, json};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
+use vaultquake_model::bail;
+use vaultquake_model::error::Result;
 
 /// The pause between two requests of a reader.
 const READS_EVERY: Duration = Duration::from_millis(3);
@@ -136,7 +138,7 @@ pub async fn race(
         match write(service, key, &path, canary, writes, round).await {
             Ok(became) => done.push(acknowledged(began, became)),
             Err(error) => {
-                failed = Some(error);
+                failed = Some(error.to_string());
                 break;
             }
         }
@@ -163,7 +165,7 @@ async fn write(
     canary: &str,
     writes: Writes,
     round: u64,
-) -> Result<KeyState, String> {
+) -> Result<KeyState> {
     let (became, response) = match writes {
         Writes::DeletionsAndCreations if round.is_multiple_of(2) => {
             (KeyState::Gone, service.under_test.ask(Method::DELETE, path, None).await)
@@ -179,7 +181,7 @@ async fn write(
     };
     match response? {
         (200..300, _) => Ok(became),
-        (status, body) => Err(format!("status {status}: {body}")),
+        (status, body) => bail!("status {status}: {body}"),
     }
 }
 

@@ -9,6 +9,7 @@ use std::time::Instant;
 use vaultquake_cluster::backend::{ClusterError, LinkNeeds, Node};
 use vaultquake_cluster::netns::{AgentLauncher, Controller, Member, NamespaceOf, Pipe, agent_files};
 use vaultquake_model::NodeId;
+use vaultquake_model::error::Result;
 
 /// Options for disturbing the links.
 pub struct LinkOptions {
@@ -53,7 +54,8 @@ impl NodeLinks {
                 Arc::new(NamespaceOf::process(pid, &self.options.exe).map_err(ClusterError::Failed)?)
             }
             _ => {
-                let plan = self.plan(node, container).await.map_err(ClusterError::Failed)?;
+                let plan =
+                    self.plan(node, container).await.map_err(|error| ClusterError::Failed(error.into()))?;
                 let noted = made.about_to_make(&self.owner.run_id, "container", &plan.name);
                 noted.map_err(|error| ClusterError::Failed(error.to_string()))?;
                 Arc::new(Beside { engine: self.engine.clone(), owner: self.owner.clone(), plan })
@@ -66,7 +68,7 @@ impl NodeLinks {
         self.owner.name(&format!("link-{node}"))
     }
 
-    async fn plan(&self, node: &NodeId, container: &str) -> Result<SidecarPlan, String> {
+    async fn plan(&self, node: &NodeId, container: &str) -> Result<SidecarPlan> {
         let (image, files) = match RunnerContext::current() {
             Some(runner) => (&runner.image, Vec::new()),
             None => (&self.image, agent_files(&self.options.exe).await?),

@@ -27,8 +27,9 @@ use vaultquake_cluster::backend::{
     UnexpectedExit, node_folders,
 };
 use vaultquake_cluster::machine::MountedDisk;
+use vaultquake_model::error::Result;
 use vaultquake_model::record::RecordError;
-use vaultquake_model::{Blueprint, Deployment, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide};
+use vaultquake_model::{Blueprint, Deployment, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide, bail};
 
 pub struct DockerOptions<'a> {
     pub owner: Owner,
@@ -313,7 +314,7 @@ impl DockerCluster {
     ///
     /// # Errors
     /// The error names what is left. It stays on the list, so that `clean` removes it.
-    pub async fn tear_down(&self) -> Result<(), String> {
+    pub async fn tear_down(&self) -> Result<()> {
         if self.is_shut_down.swap(true, Ordering::SeqCst) {
             return Ok(());
         }
@@ -337,9 +338,9 @@ impl DockerCluster {
                 .map(|error| format!("a disk could not be closed: {error}")),
         );
         if errors.is_empty() {
-            self.made.all_removed().map_err(|error| error.to_string())
+            Ok(self.made.all_removed()?)
         } else {
-            Err(format!("{}; `vaultquake clean` tries again", errors.join("; ")))
+            bail!("{}; `vaultquake clean` tries again", errors.join("; "))
         }
     }
 }

@@ -3,7 +3,7 @@
 use super::{CheckFormat, path_parser};
 use clap::Args;
 use std::path::PathBuf;
-use vaultquake_model::Span;
+use vaultquake_model::{QuantityError, Span};
 
 const RUNNING: &str = "A running cluster";
 
@@ -92,10 +92,18 @@ fn parse_slo(text: &str) -> Result<f64, &'static str> {
         .ok_or("write a percentage from 50 to below 100, such as 99.95")
 }
 
-fn parse_limit(text: &str) -> Result<Span, String> {
-    let limit = text.parse::<Span>().map_err(|error| error.to_string())?;
+#[derive(Debug, thiserror::Error)]
+enum LimitError {
+    #[error(transparent)]
+    NoTime(#[from] QuantityError),
+    #[error("write a time from 2m, which one drill needs, to 1d")]
+    OutOfRange,
+}
+
+fn parse_limit(text: &str) -> Result<Span, LimitError> {
+    let limit = text.parse::<Span>()?;
     let fits = (Span::from_secs(120)..=Span::from_secs(86_400)).contains(&limit);
-    if fits { Ok(limit) } else { Err("write a time from 2m, which one drill needs, to 1d".to_owned()) }
+    if fits { Ok(limit) } else { Err(LimitError::OutOfRange) }
 }
 
 #[cfg(test)]

@@ -7,7 +7,8 @@ use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
-use vaultquake_model::{Gate, QuantityError, Span};
+use vaultquake_model::error::Result;
+use vaultquake_model::{Gate, QuantityError, Span, bail};
 
 /// What it takes to restore a copy of a cluster.
 #[derive(Args, Clone, Serialize)]
@@ -66,7 +67,7 @@ pub struct CopyOptions {
 
 impl CopyOptions {
     /// Refuses an option that lacks another.
-    pub fn check(&self) -> Result<(), String> {
+    pub fn check(&self) -> Result<()> {
         let given = [
             ("--keys", self.keys.is_some()),
             ("--seal", self.seal.is_some()),
@@ -75,7 +76,7 @@ impl CopyOptions {
             ("--plugins", self.plugins.is_some()),
         ];
         match (&self.snapshot, given.into_iter().find(|(_, is_given)| *is_given)) {
-            (None, Some((flag, _))) => Err(format!("{flag} needs --snapshot FILE")),
+            (None, Some((flag, _))) => bail!("{flag} needs --snapshot FILE"),
             (Some(_), _) if self.keys.is_none() => {
                 Err("a snapshot needs the unseal or recovery keys of its cluster: add --keys FILE".into())
             }

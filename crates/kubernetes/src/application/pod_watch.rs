@@ -13,6 +13,7 @@ use std::time::{Duration, Instant};
 use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader};
 use tokio::sync::{mpsc, oneshot, watch};
 use tokio::time::{sleep, timeout};
+use vaultquake_model::error::Result;
 use vaultquake_model::{PodReport, PodStatus};
 
 /// The times of a start come from the log, so this does not limit their resolution.
@@ -72,16 +73,18 @@ impl PodWatch {
     /// If `removed` is only dropped, nobody waits for a last report.
     pub async fn run(self, pod: Pod, removed: oneshot::Receiver<()>) {
         let watched = match self.api.namespaced::<Pod>().create(&pod).await {
-            Err(error) if error.to_string().contains("cannot create resource") => Err(lacking_right(&error)),
-            Err(error) => Err(format!("Kubernetes refused the pod: {error}")),
+            Err(error) if error.to_string().contains("cannot create resource") => {
+                Err(lacking_right(&error).into())
+            }
+            Err(error) => Err(format!("Kubernetes refused the pod: {error}").into()),
             Ok(_) => tokio::select! {
                 Err(why) = self.keep_looking() => Err(why),
                 Err(why) = self.keep_reading_files(), if self.keeps_running => Err(why),
                 asked = removed => if asked.is_ok() { self.last_look().await } else { Ok(()) },
             },
         };
-        if let Err(reason) = watched {
-            self.report(PodStatus::Lost { reason });
+        if let Err(error) = watched {
+            self.report(PodStatus::Lost { reason: error.to_string() });
         }
         // What is left is tried again at the end.
         let _ = remove_pod(&self.api, &self.name).await;
@@ -92,11 +95,11 @@ impl PodWatch {
         let _ = self.reports.send(PodReport::Pod { slot: self.slot, status });
     }
 
-    async fn keep_looking(&self) -> Result<Infallible, String> {
+    async fn keep_looking(&self) -> Result<Infallible> {
         loop {
             sleep(STATUS_EVERY).await;
             match self.look().await {
-                Err(Failure::Lost(reason)) => return Err(reason),
+                Err(Failure::Lost(reason)) => return Err(reason.into()),
                 Err(Failure::Request(error)) => self.report(PodStatus::Pending { reason: error.to_string() }),
                 Ok(()) => {}
             }
@@ -105,7 +108,7 @@ impl PodWatch {
 
     /// A log that can be read shows that the pod's node is alive. Otherwise its silence would count against
     /// the servers.
-    async fn last_look(&self) -> Result<(), String> {
+    async fn last_look(&self) -> Result<()> {
         let looked = async {
             let PodObservations { has_secret, has_exited, .. } = *self.seen.borrow();
             if has_secret && self.keeps_running && !has_exited {
@@ -114,8 +117,8 @@ impl PodWatch {
             if has_secret && !self.keeps_running { Ok(()) } else { self.look().await }
         };
         looked.await.map_err(|failure| match failure {
-            Failure::Lost(reason) => reason,
-            Failure::Request(error) => error.to_string(),
+            Failure::Lost(reason) => reason.into(),
+            Failure::Request(error) => error.into(),
         })
     }
 
@@ -189,11 +192,11 @@ impl PodWatch {
         Ok(log)
     }
 
-    async fn keep_reading_files(&self) -> Result<Infallible, String> {
+    async fn keep_reading_files(&self) -> Result<Infallible> {
         let _ = self.seen.subscribe().wait_for(|seen| seen.has_secret).await;
         loop {
             if let Err(Failure::Lost(reason)) = self.read_files().await {
-                return Err(reason);
+                return Err(reason.into());
             }
             sleep(STATUS_EVERY).await;
         }

@@ -4,10 +4,11 @@ use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::{self, children, free_disk_mib, lock, ports};
 use vaultquake_cluster::server::{Listed, Pip, Product, ProvisionOptions, find_pip, list, on_path};
 use vaultquake_cluster::{netns, services};
-use vaultquake_docker::engine::{DockerError, Engine, EngineInfo};
+use vaultquake_docker::engine::{Engine, EngineInfo};
 use vaultquake_driver::client_programs::{SearchPath, check_requirement};
 use vaultquake_driver::writable_folders::try_folder;
 use vaultquake_model::Machine;
+use vaultquake_model::error::Result;
 
 /// The results. An `Err` contains the reason as text.
 #[derive(Clone, Debug)]
@@ -57,16 +58,16 @@ pub fn probe(options: &ProvisionOptions, reports: &Path) -> Probes {
         listed: list(&options.cache, &options.pins),
         on_path: Product::ALL.into_iter().filter_map(of).collect(),
         cache: options.cache.clone(),
-        cache_free_mib: room(&options.cache),
+        cache_free_mib: room(&options.cache).map_err(String::from),
         reports: std::path::absolute(reports).unwrap_or_else(|_| reports.to_owned()),
-        reports_free_mib: room(reports),
+        reports_free_mib: room(reports).map_err(String::from),
         death_with_parent: children::check_death_with_parent(),
         pause: children::check_pause(),
         ports: ports::reserve(3).map(drop).map_err(|error| error.to_string()),
-        docker: docker(),
+        docker: docker().map_err(String::from),
         links: try_links(),
         postgres: services::find(options).map(|found| found.to_string()),
-        clients: vec![("hvac", hvac()), ("vaultrs", vaultrs())],
+        clients: vec![("hvac", hvac().map_err(String::from)), ("vaultrs", vaultrs().map_err(String::from))],
         clients_folder: options.cache.join("clients"),
         redis: services::find_redis(path).map_err(|error| error.to_string()),
         kms: services::find_kms(options).map(|found| found.display().to_string()),
@@ -76,29 +77,27 @@ pub fn probe(options: &ProvisionOptions, reports: &Path) -> Probes {
 }
 
 /// Free space in a folder, if a run can write to it.
-fn room(folder: &Path) -> Result<u64, String> {
-    try_folder(folder).and_then(|()| free_disk_mib(folder)).map_err(|error| error.to_string())
+fn room(folder: &Path) -> Result<u64> {
+    try_folder(folder)?;
+    Ok(free_disk_mib(folder)?)
 }
 
 /// The Python interpreter that scenarios run, if it has the library.
-fn hvac() -> Result<String, String> {
+fn hvac() -> Result<String> {
     let python = SearchPath::of_this_machine().find("python3").ok_or("no python3")?;
     let arguments = ["-c", "import hvac"].map(str::to_owned);
     check_requirement(&python, &arguments, Path::new(""))?;
     Ok(python.display().to_string())
 }
 
-fn vaultrs() -> Result<String, String> {
-    let program = SearchPath::of_this_machine().find("vaultrs-client");
-    program.map(|path| path.display().to_string()).ok_or_else(|| "no vaultrs-client".to_owned())
+fn vaultrs() -> Result<String> {
+    let program = SearchPath::of_this_machine().find("vaultrs-client").ok_or("no vaultrs-client")?;
+    Ok(program.display().to_string())
 }
 
-fn docker() -> Result<EngineInfo, String> {
-    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-    let runtime = runtime.map_err(|error| error.to_string())?;
-    let asked: Result<_, DockerError> =
-        runtime.block_on(async { Ok(Engine::connect().await?.info().clone()) });
-    asked.map_err(|error| error.to_string())
+fn docker() -> Result<EngineInfo> {
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;
+    runtime.block_on(async { Ok(Engine::connect().await?.info().clone()) })
 }
 
 fn try_links() -> Result<Result<String, String>, String> {

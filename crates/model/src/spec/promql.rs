@@ -2,7 +2,8 @@
 //! functions and the types of their arguments are left to Prometheus, because they differ between its
 //! versions.
 
-use crate::{QuantityError, Span};
+use crate::error::{Error, Result};
+use crate::{QuantityError, Span, bail};
 use std::ops::Range;
 
 const DEPTH_MAX: usize = 64;
@@ -82,9 +83,7 @@ struct Parser<'t> {
     times: Vec<Time>,
 }
 
-type Parsed<T = ()> = Result<T, String>;
-
-fn parse(text: &str) -> Parsed<Parser<'_>> {
+fn parse(text: &str) -> Result<Parser<'_>> {
     let mut parser = Parser { text, ..Parser::default() };
     parser.expression()?;
     if parser.rest().is_empty() { Ok(parser) } else { Err(parser.expected("an operator")) }
@@ -105,11 +104,12 @@ impl<'t> Parser<'t> {
         rest
     }
 
-    fn expected(&mut self, what: &str) -> String {
-        match self.rest().lines().next() {
+    fn expected(&mut self, what: &str) -> Error {
+        let message = match self.rest().lines().next() {
             None => format!("the expression ends where {what} is expected"),
             Some(line) => format!("{what} is expected at `{}`", line.chars().take(20).collect::<String>()),
-        }
+        };
+        message.into()
     }
 
     /// Takes a sign, or a whole keyword in any case.
@@ -126,7 +126,7 @@ impl<'t> Parser<'t> {
         tokens.iter().any(|token| self.take(token))
     }
 
-    fn need(&mut self, token: &str) -> Parsed {
+    fn need(&mut self, token: &str) -> Result<()> {
         if self.take(token) { Ok(()) } else { Err(self.expected(&format!("`{token}`"))) }
     }
 
@@ -138,7 +138,7 @@ impl<'t> Parser<'t> {
     }
 
     /// Whether there was a string.
-    fn string(&mut self) -> Parsed<bool> {
+    fn string(&mut self) -> Result<bool> {
         let mut chars = self.rest().char_indices();
         let Some((_, quote @ ('"' | '\'' | '`'))) = chars.next() else { return Ok(false) };
         while let Some((index, c)) = chars.next() {
@@ -149,11 +149,11 @@ impl<'t> Parser<'t> {
                 chars.next();
             }
         }
-        Err("a quote is never closed".to_owned())
+        Err("a quote is never closed".into())
     }
 
     /// Entries with commas between them, up to the closing sign.
-    fn list(&mut self, close: &str, entry: fn(&mut Self) -> Parsed) -> Parsed {
+    fn list(&mut self, close: &str, entry: fn(&mut Self) -> Result<()>) -> Result<()> {
         while !self.take(close) {
             entry(self)?;
             if !self.take(",") {
@@ -163,13 +163,13 @@ impl<'t> Parser<'t> {
         Ok(())
     }
 
-    fn label(&mut self) -> Parsed {
+    fn label(&mut self) -> Result<()> {
         let is_there = self.string()? || !self.take_while(is_of_a_name).is_empty();
         if is_there { Ok(()) } else { Err(self.expected("the name of a label")) }
     }
 
     /// One of these keywords with its labels, if it follows.
-    fn clause(&mut self, keywords: &[&str]) -> Parsed<bool> {
+    fn clause(&mut self, keywords: &[&str]) -> Result<bool> {
         if !self.take_any(keywords) {
             return Ok(false);
         }
@@ -177,7 +177,7 @@ impl<'t> Parser<'t> {
         self.list(")", Self::label).map(|()| true)
     }
 
-    fn matcher(&mut self) -> Parsed {
+    fn matcher(&mut self) -> Result<()> {
         let is_quoted = self.rest().starts_with(['"', '\'', '`']);
         self.label()?;
         match self.take_any(&["=~", "!~", "!=", "="]) {
@@ -188,10 +188,10 @@ impl<'t> Parser<'t> {
         }
     }
 
-    fn expression(&mut self) -> Parsed {
+    fn expression(&mut self) -> Result<()> {
         self.depth += 1;
         if self.depth > DEPTH_MAX {
-            return Err(format!("the expression has more than {DEPTH_MAX} levels"));
+            bail!("the expression has more than {DEPTH_MAX} levels");
         }
         loop {
             while self.take_any(&["+", "-"]) {}
@@ -209,7 +209,7 @@ impl<'t> Parser<'t> {
         }
     }
 
-    fn operand(&mut self) -> Parsed {
+    fn operand(&mut self) -> Result<()> {
         if self.take("(") {
             self.expression()?;
             return self.need(")");
@@ -240,7 +240,7 @@ impl<'t> Parser<'t> {
         Ok(())
     }
 
-    fn modifiers(&mut self) -> Parsed {
+    fn modifiers(&mut self) -> Result<()> {
         loop {
             if self.take("[") {
                 self.time(true, |c| !matches!(c, ']' | ':'))?;
@@ -259,7 +259,7 @@ impl<'t> Parser<'t> {
         }
     }
 
-    fn time(&mut self, is_window: bool, fits: fn(char) -> bool) -> Parsed {
+    fn time(&mut self, is_window: bool, fits: fn(char) -> bool) -> Result<()> {
         let text = self.take_while(fits);
         let shown = if is_window { format!("[{text}]") } else { text.to_owned() };
         let length = prometheus_duration(text).map_err(|_| format!("`{shown}` is not a duration"))?;

@@ -53,14 +53,14 @@ impl AttachRecord {
     }
 
     /// `None` if the run did not get that far, or has no attached cluster.
-    pub fn read(folder: &RunFolder) -> Result<Option<Self>, String> {
+    pub fn read(folder: &RunFolder) -> Result<Option<Self>> {
         let path = folder.private().join(NAME);
         match std::fs::read(&path) {
             Ok(bytes) => serde_json::from_slice(&bytes)
                 .map(Some)
-                .map_err(|error| format!("{} has an unexpected format: {error}", path.display())),
+                .explain(|error| format!("{} has an unexpected format: {error}", path.display())),
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-            Err(error) => Err(format!("cannot read {}: {error}", path.display())),
+            Err(error) => bail!("cannot read {}: {error}", path.display()),
         }
     }
 }

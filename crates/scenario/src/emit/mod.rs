@@ -24,7 +24,7 @@ use vaultquake_model::{
 ///
 /// # Errors
 /// The scenario has a part that cannot be written to a separate file, such as programs next to its own file.
-pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Result<String, String> {
+pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Result<String> {
     if scenario.runs_programs() {
         return Err("it runs programs of its own folder".into());
     }

@@ -185,8 +185,10 @@ impl Database {
     }
 
     /// The same in another database of the instance.
-    pub(super) async fn session_in(&self, name: &str) -> Result<Session, String> {
-        Session::open(self.operator.clone().dbname(name), &self.mark).await.map_err(|error| reason(&error))
+    pub(super) async fn session_in(&self, name: &str) -> Result<Session> {
+        Session::open(self.operator.clone().dbname(name), &self.mark)
+            .await
+            .map_err(|error| reason(&error).into())
     }
 
     /// Tries to log in with credentials that the server issued.

@@ -205,7 +205,7 @@ impl CopiedCluster {
 
     /// Asks the kernel whether there is a way out, and records the response. With one, nothing may be
     /// restored or started.
-    pub fn prove_isolation(&self, ahead_of: &str) -> Result<(), String> {
+    pub fn prove_isolation(&self, ahead_of: &str) -> Result<()> {
         let interfaces = sealed_off()?;
         let proof = IsolationProof { at: Timestamp::now(), ahead_of: ahead_of.to_owned(), interfaces };
         self.record().isolation.push(proof);
@@ -219,7 +219,7 @@ impl CopiedCluster {
             if this.seal.as_ref().is_some_and(CopySeal::is_closed) {
                 Err("the opening to its KMS is closed".to_owned())
             } else {
-                this.prove_isolation(&format!("the start of {node}"))
+                Ok(this.prove_isolation(&format!("the start of {node}"))?)
             }
         })
     }

@@ -141,7 +141,7 @@ impl CopiedCluster {
         let snapshot = self.restorable(snapshot)?;
         let restored = self.with_kms(async {
             cluster.start(&node.id).await?;
-            self.prove_isolation("the restore").map_err(BootstrapError::Unexpected)?;
+            self.prove_isolation("the restore").map_err(|error| BootstrapError::Unexpected(error.into()))?;
             let began = Instant::now();
             let keys = if access.opens_itself() { &access.recovery_keys } else { &access.unseal_keys };
             let restored = restore(cluster, node, (*snapshot).as_ref(), &access, progress).await;
