@@ -266,7 +266,8 @@ mod tests {
             let shifting = thread::spawn(move || shift(pid, by_s));
             while !shifting.is_finished() {
                 assert_eq!(child.ended(), None);
-                thread::yield_now();
+                // Spinning would keep the tracer from a core, because the child takes two already.
+                thread::sleep(Duration::from_micros(100));
             }
             shifting.join().unwrap().unwrap();
             assert_offset(by_s);
