@@ -9,6 +9,7 @@ use crate::responses::{self, text};
 use crate::{certificates, roles};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
+use std::time::Duration;
 use vaultquake_client::Endpoint;
 use vaultquake_intake::running::{NodeReport, Record, Routing, Size};
 use vaultquake_model::bail;
@@ -37,6 +38,11 @@ pub struct Target<'t> {
 /// # Errors
 /// The address leads to no unsealed node.
 pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
+    collect_with_pause(target, members::REPORTS_EVERY).await
+}
+
+/// Lists that disagree are read again after `pause`.
+async fn collect_with_pause(target: &Target<'_>, pause: Duration) -> Result<(Record, u32)> {
     let reader = &mut Reader::new(target.token);
     let (routing, health) = sample_routing(reader, &target.endpoint).await;
     if health.is_null() {
@@ -51,7 +57,7 @@ pub async fn collect(target: &Target<'_>) -> Result<(Record, u32)> {
     let mut lists = read_lists(reader, &ingress, has_raft).await;
     for _ in 0..REREADINGS_MAX {
         if lists.disagree() {
-            tokio::time::sleep(members::REPORTS_EVERY).await;
+            tokio::time::sleep(pause).await;
             lists = read_lists(reader, &ingress, has_raft).await;
         }
     }
@@ -247,7 +253,8 @@ mod tests {
         });
         let scripted = scripted.await;
         let target = Target { endpoint: scripted.endpoint.clone(), token: "a", endpoint_at: &|_| None };
-        assert_eq!(collect(&target).await.unwrap().0.members[0].is_alive, Some(true));
+        let (record, _) = collect_with_pause(&target, Duration::ZERO).await.unwrap();
+        assert_eq!(record.members[0].is_alive, Some(true));
     }
 
     #[tokio::test]
