@@ -45,12 +45,13 @@ fn every_name_of_a_scenario_finds_the_same_file() {
     assert!(by_name.starts_with("leader-kill: ") && by_name.contains("blueprint alphapulse"), "{by_name}");
     assert_eq!(plan("failover/leader-kill"), by_name);
     assert_eq!(plan("scenarios/failover/leader-kill.yaml"), by_name);
-    for name in ["leader-kill", "nightly"] {
+    let nightly = plan("nightly");
+    for (name, short) in [("leader-kill", &by_name), ("nightly", &nightly)] {
         let whole = stdout(empty.path(), &["validate", "-v", name]);
-        assert!(plan(name).lines().count() <= 30 && whole.lines().count() > 60, "{}", plan(name));
+        assert!(short.lines().count() <= 30 && whole.lines().count() > 60, "{short}");
     }
     assert!(plan("failover").contains(by_name.trim()));
-    assert!(plan("nightly").contains("leader-kill on process"), "{}", plan("nightly"));
+    assert!(nightly.contains("leader-kill on process"), "{nightly}");
     assert_eq!(fs::read_dir(empty.path()).unwrap().count(), 0, "looking leaves nothing");
 }
 

@@ -95,6 +95,7 @@ impl Plan {
 }
 
 /// A suite with its scenarios. Every night can be planned from it.
+#[derive(Clone)]
 pub struct LoadedSuite {
     pub policy: SuitePolicy,
     has_guessed_upgrade: bool,
@@ -275,18 +276,19 @@ pub(super) mod tests {
     use vaultquake_run::fault::of_step;
     use vaultquake_scenario::find_scenarios;
 
+    /// Reading it takes a second, so the tests share it.
+    static NIGHTLY: LazyLock<LoadedSuite> = LazyLock::new(|| {
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
+        LoadedSuite::read(&path, &[]).unwrap_or_else(|error| panic!("{error}"))
+    });
+
     pub fn shipped(night: u64) -> Plan {
-        static READ: LazyLock<LoadedSuite> = LazyLock::new(|| {
-            let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
-            LoadedSuite::read(&path, &[]).unwrap_or_else(|error| panic!("{error}"))
-        });
-        READ.in_night(Night { number: night, first_seed: 1 })
+        NIGHTLY.in_night(Night { number: night, first_seed: 1 })
     }
 
     #[test]
     fn a_night_of_vault_runs_and_upgrades_only_vault() {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
-        let mut suite = LoadedSuite::read(&path, &[]).unwrap();
+        let mut suite = NIGHTLY.clone();
         suite.keep_to(Product::Vault);
         suite.upgrade_from("vault@1.19.0", Product::Vault, Some("vault@1.21.4".into()));
         let plan = suite.in_night(Night { number: 1, first_seed: 1 });
@@ -367,10 +369,9 @@ pub(super) mod tests {
 
     #[test]
     fn shards_share_all_runs_evenly_on_any_date() {
-        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios/nightly.yaml");
         let of = |number: u16, count| {
             let night = Night { number: number.into(), first_seed: 1 };
-            LoadedSuite::read(&path, &[]).unwrap().plan(night, Some(Shard { number, count })).unwrap()
+            NIGHTLY.clone().plan(night, Some(Shard { number, count })).unwrap()
         };
         let whole = of(1, 1);
         let halves = [of(1, 2), of(2, 2)];

@@ -307,7 +307,7 @@ fn launch(
 mod tests {
     use super::*;
     use crate::options::{RunOptions, ServerChoice};
-    use crate::suite::plan::{Night, expand_suite};
+    use crate::suite::plan::tests::shipped;
     use crate::twin_of_run::TwinOfRun;
     use std::path::Path;
     use vaultquake_model::record::read_suite;
@@ -330,10 +330,9 @@ mod tests {
 
     /// A night with a server that this machine does not have.
     fn night(within: u64, deny_skips: bool, check: impl Fn(&SuiteRunner, &Path)) -> Exit {
-        let suite = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/nightly.yaml");
         let out = tempfile::tempdir().unwrap();
         let options = RunOptions { deny_skips, ..with_server("openbao=/nowhere/bao", out.path()) };
-        let mut plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
+        let mut plan = shipped(1);
         plan.suite.within = vaultquake_model::Span::from_secs(within);
         plan.tonight.retain(|entry| !entry.planned.scenario.replaces_versions());
         plan.tonight.dedup_by(|next, entry| next.item == entry.item);
@@ -372,10 +371,9 @@ mod tests {
 
     #[test]
     fn an_upgrade_from_an_unknown_version_is_left_out() {
-        let suite = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/nightly.yaml");
         let out = tempfile::tempdir().unwrap();
         let options = with_server("vault=/nowhere/vault", out.path());
-        let mut plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
+        let mut plan = shipped(1);
         plan.tonight
             .retain(|entry| entry.planned.scenario.replaces_versions() && entry.item.upgrade.is_none());
         let mut runner = begin(plan, options);
@@ -389,10 +387,9 @@ mod tests {
 
     #[test]
     fn a_killed_night_has_listed_what_it_did_not_reach() {
-        let suite = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/nightly.yaml");
         let out = tempfile::tempdir().unwrap();
         let options = RunOptions { out: out.path().to_owned(), ..RunOptions::default() };
-        let plan = expand_suite(Path::new(suite), Night { number: 1, first_seed: 1 }).unwrap();
+        let plan = shipped(1);
         let mut runner = begin(plan, options);
         runner.write().unwrap();
         let report = read_suite(out.path()).unwrap();
