@@ -14,6 +14,7 @@ mod nginx_directives;
 mod nginx_route;
 mod rewritten;
 mod secrets_file;
+mod yaml_shape;
 
 pub use agent::{
     AgentAddresses, AgentConfig, LOGIN_TOKEN_FILE, ROLE_ID_FILE, SECRET_FILE, SECRET_ID_FILE, TOKEN_FILE,

@@ -1,7 +1,10 @@
 //! The file that says which secrets an application finds.
 
 use super::ConfigError;
+use super::yaml_shape::Shape;
+use serde::de::DeserializeSeed;
 use serde_json::{Map, Value};
+use serde_saphyr::options::NonFiniteFloatPolicy;
 use std::collections::BTreeMap;
 
 /// Each is created by a request of its own.
@@ -14,7 +17,7 @@ pub type ApplicationSecrets = BTreeMap<String, Option<Map<String, Value>>>;
 /// The error quotes nothing of the text.
 pub fn parse_secrets(text: &str) -> Result<ApplicationSecrets, ConfigError> {
     let error = |line, reason: String| ConfigError { line, reason, help: HELP.into() };
-    let secrets: ApplicationSecrets = serde_saphyr::from_str(text).map_err(|cause| {
+    let secrets = as_typed(text).map_err(|cause| {
         error(cause.location().map_or(1, |at| at.line() as usize), "this is no path with its fields".into())
     })?;
     if secrets.len() > PATHS_MAX {
@@ -30,9 +33,41 @@ pub fn parse_secrets(text: &str) -> Result<ApplicationSecrets, ConfigError> {
     }
 }
 
+/// Every value is the text that was typed, as after `vault kv put`. YAML would make 123 of `0123`, and false
+/// of `NO`. The first pass finds the lists and mappings, so that the second can ask for text everywhere else.
+fn as_typed(text: &str) -> Result<ApplicationSecrets, serde_saphyr::Error> {
+    let options = serde_saphyr::options! { non_finite_float_policy: NonFiniteFloatPolicy::AsString };
+    let shapes: BTreeMap<String, Option<BTreeMap<String, Shape>>> =
+        serde_saphyr::from_str_with_options(text, options)?;
+    let of_path = |fields: Option<_>| fields.map_or(Shape::Nothing, Shape::Mapping);
+    let whole = Shape::Mapping(shapes.into_iter().map(|(path, fields)| (path, of_path(fields))).collect());
+    let Value::Object(paths) =
+        serde_saphyr::with_deserializer_from_str(text, |reader| whole.deserialize(reader))?
+    else {
+        return Ok(ApplicationSecrets::new());
+    };
+    Ok(paths.into_iter().map(|(path, fields)| (path, fields.as_object().cloned())).collect())
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn values_arrive_as_they_were_typed() {
+        let words =
+            ["0123", "1.10", "NO", "+4912345", "12e3", "true", "0x1F", "1_000", ".inf", "1e999", "null", "~"];
+        for word in words {
+            let text = format!("kv/a: {{ v: {word}, list: [{word}], {word}x: {{ 007: {word} }} }}\nkv/b:\n");
+            let secrets = parse_secrets(&text).unwrap_or_else(|error| panic!("{word}: {error:?}"));
+            let expected = json!({ "v": word, "list": [word], format!("{word}x"): { "007": word } });
+            assert_eq!(json!(secrets), json!({ "kv/a": expected, "kv/b": null }));
+        }
+        let secrets = parse_secrets("kv/a:\n  empty:\n  quoted: '0123'\n  lines: |\n    a\n    b\n").unwrap();
+        assert_eq!(json!(secrets["kv/a"]), json!({ "empty": "", "quoted": "0123", "lines": "a\nb\n" }));
+        assert!(parse_secrets("# nothing yet\n").unwrap().is_empty());
+    }
 
     #[test]
     fn an_error_has_its_line_and_no_value() {
