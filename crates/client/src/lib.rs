@@ -19,6 +19,7 @@ mod certificate_verifier;
 pub mod certificates;
 mod client;
 mod client_certificate;
+mod client_trust;
 mod connection_diagnosis;
 mod default_headers;
 mod endpoint;
@@ -43,6 +44,7 @@ pub mod url_path;
 pub use certificate_verifier::server_verifier;
 pub use client::{Body, Client, ClientError, Exchange, Response, wait_until};
 pub use client_certificate::ClientCertificate;
+pub use client_trust::ClientTrust;
 pub use connection_diagnosis::{
     ConnectProblem, TlsSettings, diagnose, explain_unreachable, explain_unreachable_with,
 };

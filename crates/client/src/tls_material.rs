@@ -139,6 +139,12 @@ impl TlsMaterial {
         Ok(material)
     }
 
+    /// The same trust in servers, with another client certificate.
+    #[doc(hidden)]
+    pub fn with_client_certificate(&self, cert: &Path, key: &Path) -> Result<Self, EndpointError> {
+        Ok(Self { trusted: self.trusted.clone(), ..Self::unverified(Some((cert, key)))? })
+    }
+
     pub(super) fn is_certificate(der: &CertificateDer<'static>) -> bool {
         rustls::RootCertStore::empty().add(der.clone()).is_ok()
     }
