@@ -1,7 +1,7 @@
 //! One child process in a network namespace of its own, and the kernel's count of its attempts to connect.
 
 use super::loopback;
-use super::unshare::leave;
+use crate::machine::namespaces::leave;
 use rustix::thread::UnshareFlags;
 use std::fs::File;
 use std::io::{self, Read, Seek};

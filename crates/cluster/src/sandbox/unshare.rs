@@ -2,26 +2,12 @@
 //! ones.
 
 use super::SandboxError;
+use crate::machine::namespaces::leave;
 use rustix::process::{Signal, getegid, geteuid};
-use rustix::thread::{UnshareFlags, unshare_unsafe};
+use rustix::thread::UnshareFlags;
 use std::fs;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitStatus};
-
-/// Moves this process into new namespaces, and returns whether that took a user namespace. An ordinary user
-/// needs one, and so does root in a container without CAP_SYS_ADMIN. Makes only system calls.
-///
-/// # Safety
-///
-/// The process must have one thread, and share no file descriptors with another process.
-pub(super) unsafe fn leave(apart: UnshareFlags) -> rustix::io::Result<bool> {
-    // SAFETY: the caller's promise.
-    if geteuid().is_root() && unsafe { unshare_unsafe(apart) }.is_ok() {
-        return Ok(false);
-    }
-    // SAFETY: as above.
-    unsafe { unshare_unsafe(apart | UnshareFlags::NEWUSER) }.map(|()| true)
-}
 
 /// Moves this process into new namespaces, starts `inside` as their first process, and waits for its end. To
 /// be called by a process with a single thread, whose only purpose this is.

@@ -3,6 +3,7 @@
 //! caller, the signature, the time, and whether the account exists.
 
 use super::service_account_token::{AUDIENCE, Claims, Signer};
+use crate::hosts::Stream;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
@@ -82,8 +83,19 @@ impl Kubernetes {
             signer: Signer::generate()?,
             accounts: Mutex::new(HashSet::from([reviewer])),
         });
-        let serving = tokio::spawn(serve(listener, TlsAcceptor::from(Arc::new(tls)), cluster.clone()));
+        let serving = tokio::spawn(serve(listener, Some(TlsAcceptor::from(Arc::new(tls))), cluster.clone()));
         Ok(Self { url: format!("https://{address}"), ca_pem, cluster, serving })
+    }
+
+    /// Moves the API to plain HTTP, on another port. A follower of OpenBao would not trust the CA of a new
+    /// mount for 30 s.
+    pub async fn without_tls(mut self) -> Result<Self> {
+        let address: SocketAddr = self.url.trim_start_matches("https://").parse()?;
+        let listener = TcpListener::bind((address.ip(), 0)).await?;
+        self.url = format!("http://{}", listener.local_addr()?);
+        self.serving.abort();
+        self.serving = tokio::spawn(serve(listener, None, self.cluster.clone()));
+        Ok(self)
     }
 
     /// Creates a service account.
@@ -140,7 +152,7 @@ fn now_s() -> i64 {
     SystemTime::now().duration_since(UNIX_EPOCH).map_or(0, |since| since.as_secs().cast_signed())
 }
 
-async fn serve(listener: TcpListener, tls: TlsAcceptor, cluster: Arc<Cluster>) {
+async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, cluster: Arc<Cluster>) {
     loop {
         // A failed accept, for example without a free file descriptor, must not end the API for all others.
         let Ok((stream, _)) = listener.accept().await else {
@@ -150,8 +162,14 @@ async fn serve(listener: TcpListener, tls: TlsAcceptor, cluster: Arc<Cluster>) {
         let tls = tls.clone();
         let cluster = cluster.clone();
         tokio::spawn(tokio::time::timeout(CONNECTION_WITHIN, async move {
-            // A client that does not trust the certificate ends the connection here.
-            let Ok(stream) = tls.accept(stream).await else { return };
+            let stream: Box<dyn Stream> = match tls {
+                Some(tls) => {
+                    // A client that does not trust the certificate ends the connection here.
+                    let Ok(stream) = tls.accept(stream).await else { return };
+                    Box::new(stream)
+                }
+                None => Box::new(stream),
+            };
             let service = service_fn(|request| {
                 let cluster = cluster.clone();
                 async move { Ok::<_, Infallible>(cluster.answer(request).await) }
