@@ -1,4 +1,4 @@
-"""Holds a token and database credentials in a way that keeps all laws for applications."""
+"""Holds a token and database credentials in a way that keeps all invariants for applications."""
 
 import json
 import os

@@ -82,6 +82,7 @@ pub use result::chart_data::*;
 pub use result::client_failures::*;
 pub use result::comparison::*;
 pub use result::conformance::*;
+pub use result::dependency::*;
 pub use result::error_budget::*;
 pub use result::growth::*;
 pub use result::incident::*;

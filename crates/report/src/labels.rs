@@ -4,6 +4,13 @@ use vaultquake_model::{
     ACTIONS_ROW, Criterion, FaultKind, FaultRow, RunResult, Server, Servers, Target, Verdict,
 };
 
+pub const DOES_NOT_APPLY: &str = "does not apply";
+
+/// It fits the column of verdicts.
+pub fn invariant_verdict(row: &vaultquake_model::InvariantRow) -> &'static str {
+    if row.does_not_apply() { "not needed" } else { row.verdict.name() }
+}
+
 /// The heading for an objective or invariant, or the id itself if it is unknown.
 pub fn title(id: &str) -> &str {
     match Criterion::find(id) {

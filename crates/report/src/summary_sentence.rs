@@ -74,14 +74,13 @@ fn failure(result: &RunResult, id: InvariantId) -> Option<String> {
 }
 
 fn applications(result: &RunResult) -> Option<String> {
-    let invariants = result
-        .invariants
-        .iter()
-        .filter(|row| row.gating && Application::LAWS.iter().any(|invariant| invariant.name() == row.id));
+    let invariants = result.invariants.iter().filter(|row| {
+        row.gating && Application::INVARIANTS.iter().any(|invariant| invariant.name() == row.id)
+    });
     let held = invariants.clone().filter(|row| row.verdict == Verdict::Pass).count();
     Some(invariants.count())
         .filter(|all| *all > 0)
-        .map(|all| format!("{held} of {} for applications held", number_format::counted(all as u64, "law")))
+        .map(|all| format!("{held} of {} for applications held", number_format::counted(all as u64, "check")))
 }
 
 fn excused_lapses(result: &RunResult) -> Option<String> {

@@ -66,6 +66,7 @@ pub fn counted(row: &InvariantRow) -> String {
         .collect();
     match row.verdict {
         _ if !found.is_empty() => found.join(", "),
+        _ if row.does_not_apply() => crate::labels::DOES_NOT_APPLY.to_owned(),
         Verdict::Pass => "no violation".to_owned(),
         Verdict::Fail => "failed".to_owned(),
         _ => "undecided".to_owned(),

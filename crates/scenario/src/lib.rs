@@ -73,5 +73,6 @@ pub use stretch::stretch;
 pub use suite_file::{
     SUITE_TIME_MAX, is_suite, load_suite, load_suite_and_policy, shipped_suites, suite_from_text,
 };
+pub use validate::application_keys::{login_from_flag, real_ttls_from_flag};
 pub use validate::rule::{RuleSet, load_rules};
 pub use validate::token_ttl::TOKEN_TTL_MAX;

@@ -3,7 +3,7 @@
 use super::code;
 
 /// Downloads of servers, and the health check of a user's application. Neither sends a token.
-const FOLLOWING: [&str; 2] = ["cluster::server::release::fetch", "run::client_path::application"];
+const FOLLOWING: [&str; 2] = ["cluster::server::release::fetch", "run::client_path::application::health"];
 
 /// A client of reqwest follows redirects unless it is told not to.
 fn follows_redirects(code: &str) -> bool {

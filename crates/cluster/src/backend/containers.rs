@@ -30,6 +30,8 @@ pub struct ApplicationPlan<'p> {
     pub env: Vec<String>,
     /// The application may read this folder, which gets its output as `log`.
     pub folder: &'p Path,
+    /// A folder inside `folder`, and the further path at which the application finds it.
+    pub service_account: Option<(&'p Path, &'p str)>,
 }
 
 pub trait ApplicationContainer: Send + Sync {

@@ -30,7 +30,7 @@ struct StartedContainer {
 
 impl DockerCluster {
     pub(crate) async fn create_application(&self, plan: ApplicationPlan<'_>) -> Result<ApplicationContainer> {
-        let ApplicationPlan { id, image, arguments, env, folder } = plan;
+        let ApplicationPlan { id, image, arguments, env, folder, service_account } = plan;
         let engine = self.engine.clone();
         let name = self.owner.name(&format!("app-{id}"));
 
@@ -48,7 +48,8 @@ impl DockerCluster {
         };
         open_to_any_user(folder)?;
         self.made.about_to_make(&self.owner.run_id, "container", &name)?;
-        engine.create_with(&self.owner, &plan, Extras { has_our_network: true, ..Extras::default() }).await?;
+        let extras = Extras { has_our_network: true, moved: service_account, ..Extras::default() };
+        engine.create_with(&self.owner, &plan, extras).await?;
         let log = LogCopy::new(engine.clone(), name.clone(), folder.join("log")).into();
         Ok(ApplicationContainer { engine, name, log })
     }

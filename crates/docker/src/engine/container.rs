@@ -13,7 +13,7 @@ use bollard::query_parameters::{
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt};
 use std::net::Ipv4Addr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 /// A file or folder of this machine that is mounted in a container at the same path.
 #[derive(Clone, Debug)]
@@ -57,6 +57,8 @@ pub(crate) struct Extras<'a> {
     pub has_our_network: bool,
     /// Folders of the image that it finds empty.
     pub emptied: &'a [&'a str],
+    /// A folder of this machine, and the other path at which it may read that folder.
+    pub moved: Option<(&'a Path, &'a str)>,
 }
 
 /// The state of a container, as the engine reports it.
@@ -110,8 +112,12 @@ impl Engine {
         };
         // Podman would copy what the image has there.
         let empty = if self.features.is_podman { "mode=1777,notmpcopyup" } else { "mode=1777" };
+        let moved = extras.moved.map(|(folder, at)| Mount {
+            target: Some(at.to_owned()),
+            ..Bind { path: folder.to_owned(), read_only: true }.mount()
+        });
         let host = HostConfig {
-            mounts: Some(binds.iter().map(Bind::mount).collect()),
+            mounts: Some(binds.iter().map(Bind::mount).chain(moved).collect()),
             network_mode: Some(mode),
             tmpfs: Some(extras.emptied.iter().map(|folder| (folder.to_string(), empty.to_owned())).collect()),
             // Vault's own images give the program the capability to lock memory. The kernel refuses to

@@ -3,12 +3,15 @@
 use super::command_line::secret;
 use super::path_parser;
 use clap::Args;
-use clap::builder::NonEmptyStringValueParser;
+use clap::builder::{NonEmptyStringValueParser, PossibleValuesParser, TypedValueParser};
 use serde::Serialize;
 use std::path::{Path, PathBuf};
 use vaultquake_input::client_path::parse_secrets;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{Application, ClientRole, ConfigFile, InvariantId, Program, Route, Scenario, bail};
+use vaultquake_model::{
+    Application, ApplicationKind, ConfigFile, InvariantId, Program, Route, Scenario, bail,
+};
+use vaultquake_scenario::{login_from_flag, real_ttls_from_flag};
 
 #[derive(Args, Clone, Serialize)]
 pub struct ApplicationOptions {
@@ -24,6 +27,26 @@ pub struct ApplicationOptions {
     /// For --app: a YAML file with the paths that it uses, such as `secret/data/shop: { api_key: test }`
     #[arg(long, value_name = "FILE", requires = "app", value_parser = path_parser())]
     pub app_secrets: Option<PathBuf>,
+    /// For --app: its login, if not AppRole or VAULT_TOKEN: kubernetes=ROLE, jwt=ROLE, cert=FILE or cert=new.
+    /// Further keys follow after commas, such as mount=k8s
+    #[arg(long, value_name = "LOGIN", requires = "app", value_parser = NonEmptyStringValueParser::new())]
+    pub app_login: Option<String>,
+    /// For --app: its TTLs in production, to which the result is projected, such as token=1h,lease=24h
+    #[arg(long, value_name = "TTLS", requires = "app", value_parser = NonEmptyStringValueParser::new())]
+    pub app_ttls: Option<String>,
+    /// For --app: a job ends when its work is done, and a service meets every fault, however seldom it sends
+    /// a request. By default its first run decides
+    #[arg(long, value_name = "KIND", requires = "app", value_parser = kind_parser())]
+    pub app_kind: Option<ApplicationKind>,
+}
+
+fn kind_parser() -> impl TypedValueParser<Value = ApplicationKind> {
+    PossibleValuesParser::new(ApplicationKind::ALL.map(ApplicationKind::name)).try_map(|name| {
+        ApplicationKind::ALL
+            .into_iter()
+            .find(|kind| kind.name() == name)
+            .ok_or("this is no kind of application")
+    })
 }
 
 impl ApplicationOptions {
@@ -52,29 +75,39 @@ impl ApplicationOptions {
             found: None,
             server: None,
         };
-        let probe = self.probe.clone();
-        let secrets = self.app_secrets.as_deref().map(read).transpose().context("--app-secrets")?;
         // Many faults keep the leader away for longer than an election.
         let node = if scenario.blueprint.nodes > 1 { Route::Standby } else { Route::Leader };
-        let application = match path.applications.pop() {
-            Some(replaced) => {
-                Application { id, program, probe, secrets: secrets.or(replaced.secrets), ..replaced }
+        let mut application = match path.applications.pop() {
+            Some(replaced) => Application { id, program, ..replaced },
+            None => {
+                let route =
+                    path.balancers.first().map_or(node, |balancer| Route::Service(balancer.id.clone()));
+                Application::new(id, program, route)
             }
-            None => Application {
-                id,
-                program,
-                probe,
-                secrets,
-                route: path.balancers.first().map_or(node, |balancer| Route::Service(balancer.id.clone())),
-                approle: ClientRole::default(),
-                restart: false,
-                recovers_within: Application::RECOVERS_WITHIN,
-            },
         };
+        self.describe(&mut application)?;
         path.applications.push(application);
         let recovers = InvariantId::AppRecovers.name();
         if !scenario.expects(recovers) {
             scenario.expect.push(recovers.into());
+        }
+        Ok(())
+    }
+
+    fn describe(&self, application: &mut Application) -> Result<()> {
+        application.probe = self.probe.clone();
+        application.kind = self.app_kind.or(application.kind);
+        if application.kind == Some(ApplicationKind::Job) && application.probe.is_some() {
+            bail!("--probe: a job has no health check, because its exit code is its result; remove --probe");
+        }
+        if let Some(path) = &self.app_secrets {
+            application.secrets = Some(read(path).context("--app-secrets")?);
+        }
+        if let Some(value) = &self.app_login {
+            application.login = Some(login_from_flag("--app-login", value, &mut application.approle)?);
+        }
+        if let Some(value) = &self.app_ttls {
+            application.real_ttls = real_ttls_from_flag("--app-ttls", value)?;
         }
         Ok(())
     }

@@ -14,7 +14,7 @@
 //!   until 2 s after the signal.
 
 mod actions;
-mod applications;
+pub(crate) mod applications;
 mod assertions;
 mod audit_complete;
 mod audit_or_nothing;
@@ -68,7 +68,9 @@ pub use running_clients::{ClientFailure, ClientFindings, client_findings};
 
 use crate::facts::Facts;
 use crate::history::First;
-use applications::{backs_off, keeps_credentials, logs_in_again, no_pile_up, recovers, starts};
+use applications::{
+    backs_off, hides_credentials, keeps_credentials, logs_in_again, no_pile_up, recovers, starts,
+};
 use damage::{
     contained as damage_contained, not_served as damage_not_served, noticed as damage_noticed,
     repaired as damage_repaired,
@@ -180,6 +182,7 @@ checkers! {
     AppNoPileUp => no_pile_up,
     AppStarts => starts,
     ResponsesGenuine => responses_genuine,
+    AppHidesCredentials => hides_credentials,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.
@@ -221,6 +224,7 @@ pub fn unjudged(id: &str, gating: bool, note: String) -> InvariantRow {
 /// Adds the numbers of a row that only its checker knows.
 pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow) {
     let metrics = row.metrics.get_or_insert_default();
+    metrics.does_not_apply = applications::does_not_apply(id, facts);
     if id == InvariantId::AuditComplete {
         metrics.unlisted_violations += audit_complete::unlisted(facts) as u64;
     } else if id == InvariantId::SnapshotEqual {
@@ -232,6 +236,8 @@ pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow
         metrics.overstay_ms = overstays_ms(facts).iter().map(|[least, _]| *least).reduce(f64::max);
     } else if id == InvariantId::AppKeepsCredentials {
         metrics.credentials = keeps_credentials::lanes(facts);
+    } else if id == InvariantId::AppRecovers {
+        metrics.dependencies = applications::dependency::all(facts);
     } else if id == InvariantId::NoLeak {
         no_leak::complete(facts, row);
     }

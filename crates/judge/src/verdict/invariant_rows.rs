@@ -6,15 +6,15 @@ use super::catch_panic::guarded;
 use super::{nature_of_fault, undecide};
 use crate::facts::Facts;
 use crate::invariants::{
-    Checked, Checker, KnownFindings, UncutRow, add_metrics, check_together, of_the_scenario,
+    Checked, Checker, KnownFindings, UncutRow, add_metrics, applications, check_together, of_the_scenario,
     tolerated_stragglers, uncut_row, unjudged,
 };
 use rayon::prelude::*;
 use std::collections::BTreeMap;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Breakage, CheckOutcome, Event, Excuse, InvariantId, InvariantRow, Replica, ReplicaState, Verdict,
-    Violation, ViolationCode as Code, is_invalidated_by_restore,
+    Application, Breakage, CheckOutcome, Event, Excuse, InvariantId, InvariantRow, Replica, ReplicaState,
+    Verdict, Violation, ViolationCode as Code, is_invalidated_by_restore,
 };
 use vaultquake_policy::Observation;
 
@@ -37,15 +37,13 @@ enum CheckResult {
 
 /// `is_valid` says whether the run can have a verdict.
 pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid: bool) -> InvariantRows {
-    let scenario = &facts.run.info.scenario;
     let checked = check_all(facts);
     let claims = Claims { facts, busy_machine, knowledge: KnownFindings::in_run(facts, is_valid) };
     let mut all = InvariantRows { rows: Vec::new(), observations: Vec::new(), lost_writes: 0 };
     for (id, found) in checked {
-        let is_expected = scenario.expects(id.name());
         match found {
             Ok(CheckResult::Checked(found)) => {
-                let is_required = is_expected || is_valid && lacks_usual_evidence(facts, id);
+                let is_required = is_expected(id, facts) || is_valid && lacks_usual_evidence(facts, id);
                 let mut uncut = uncut_row(id.name(), is_required, found, &claims.knowledge);
                 add_metrics(id, facts, &mut uncut.row);
                 if id == InvariantId::NoLostWrites {
@@ -81,6 +79,13 @@ pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid
         Err(defect) => all.add_defect("expectations of the scenario", defect.into()),
     }
     all
+}
+
+fn is_expected(id: InvariantId, facts: &Facts) -> bool {
+    if Application::INVARIANTS.contains(&id) {
+        return applications::is_required(id, facts);
+    }
+    facts.run.info.scenario.expects(id.name())
 }
 
 /// Whether the evidence is missing that every run on a working cluster has, whatever it expects.

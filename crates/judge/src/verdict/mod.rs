@@ -56,8 +56,8 @@ use invariant_rows::{InvariantRows, invariant_rows};
 use objective_rows::{Circumstances, objective_rows};
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
-    ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveId, ObjectiveRow, PhaseRow,
-    Rehearsal, RunResult, Verdict,
+    Application, ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveId, ObjectiveRow,
+    PhaseRow, Rehearsal, RunResult, Verdict,
 };
 use vaultquake_policy::{Decision, Observation, decide};
 
@@ -266,7 +266,7 @@ fn reasons(
     uncertainties: Vec<String>,
 ) -> Vec<String> {
     // A server that breaks down causes most of the other failures, so it comes first.
-    let (first, others): (Vec<_>, Vec<_>) = invariants
+    let (first, mut others): (Vec<_>, Vec<_>) = invariants
         .iter()
         .filter(|row| row.gating && row.verdict != Verdict::Pass)
         .partition(|row| row.id == SERVER_SOUND && row.verdict == Verdict::Fail);
@@ -286,8 +286,15 @@ fn reasons(
         let promised = if has_limit { format!("promised {}, ", row.target) } else { String::new() };
         reasons.push(format!("{} {}: {promised}{measured}{note}", row.id, row.verdict));
     }
+    others.sort_by_key(|row| gravity(row));
     reasons.extend(others.into_iter().map(reason));
     reasons
+}
+
+/// Sorts the rows of applications behind the others: failures first, and among those the gravest.
+fn gravity(row: &InvariantRow) -> Option<(bool, usize)> {
+    let rank = Application::INVARIANTS.iter().position(|id| id.name() == row.id)?;
+    Some((row.verdict != Verdict::Fail, rank))
 }
 
 /// Why an invariant did not pass.

@@ -8,7 +8,9 @@ use crate::history::{Requests, Total};
 use crate::objectives;
 use std::collections::BTreeMap;
 use vaultquake_model::record::ReadProblem;
-use vaultquake_model::{Arrivals, Event, FaultKind, Load, Phase, SUCCESSES_MIN, Span, Target, Verdict};
+use vaultquake_model::{
+    Arrivals, Event, FaultKind, LeftOutFault, Load, Phase, SUCCESSES_MIN, Span, Target, Verdict,
+};
 
 /// If a smaller share of a load was recorded, it did not run as planned.
 const RECORDED_SHARE_MIN: f64 = 0.95;
@@ -179,7 +181,8 @@ fn faults(facts: &Facts) -> Vec<String> {
                 times = times.saturating_sub(facts.nodes_with(side, first.requested_ms)).max(1);
             }
         }
-        let done = begun.count();
+        let left_out = unneeded_faults(facts).filter(|fault| fault.kind == kind && fault.target == *target);
+        let done = begun.count() + left_out.count();
         if done < times {
             reasons.push(format!("{kind} {target} was planned {times} times but started {done} times"));
         }
@@ -187,8 +190,20 @@ fn faults(facts: &Facts) -> Vec<String> {
     reasons
 }
 
-/// Says how many of its faults a long run has left out.
+fn unneeded_faults<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f LeftOutFault> {
+    facts.events().filter_map(|(_, event)| match event {
+        Event::FaultLeftOut(fault) => Some(&**fault),
+        _ => None,
+    })
+}
+
+/// Says which faults could not affect an application, or how many a long run had no time for.
 pub fn faults_left_out(facts: &Facts) -> Option<String> {
+    let unneeded = unneeded_faults(facts).map(|it| format!("{} ({} {})", it.fault, it.kind, it.target));
+    let unneeded: Vec<_> = unneeded.collect();
+    if !unneeded.is_empty() {
+        return Some(format!("left out, because the application sent no request: {}", unneeded.join(", ")));
+    }
     let scenario = &facts.run.info.scenario;
     let begun = facts.faults.len();
     let drawn = scenario.timeline.len();

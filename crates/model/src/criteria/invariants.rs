@@ -249,7 +249,7 @@ criteria! {
     AppKeepsCredentials {
         id: "app-keeps-credentials",
         title: "Applications keep their tokens and leases",
-        meaning: "an application renews its tokens and leases, or replaces them in time",
+        meaning: "an application renews its tokens, leases and certificates, or replaces them in time",
         requires: &[APPLICATIONS],
         applies: Applies::IfExpected,
     }
@@ -263,7 +263,7 @@ criteria! {
     AppRecovers {
         id: "app-recovers",
         title: "Applications recover with the cluster",
-        meaning: "after a fault an application still runs, is served, and passes its health check",
+        meaning: "after a fault a service still runs, is served and passes its health check, and a job succeeds",
         requires: &[APPLICATIONS],
         applies: Applies::IfExpected,
     }
@@ -295,16 +295,25 @@ criteria! {
                   with the version of that write",
         requires: &[READ_LOAD],
     }
+    AppHidesCredentials {
+        id: "app-hides-credentials",
+        title: "Applications keep tokens out of their logs",
+        meaning: "a failed request does not make an application print its token or its secret id",
+        requires: &[APPLICATIONS],
+        applies: Applies::IfExpected,
+    }
 }
 
 impl crate::Application {
-    /// A violation of one of them always fails the run.
-    pub const LAWS: [InvariantId; 6] = [
-        InvariantId::AppKeepsCredentials,
+    /// A violation of one of them always fails the run. A cause comes before its effects, and a lost secret
+    /// before needless load.
+    pub const INVARIANTS: [InvariantId; 7] = [
         InvariantId::AppLogsInAgain,
+        InvariantId::AppKeepsCredentials,
         InvariantId::AppRecovers,
+        InvariantId::AppStarts,
+        InvariantId::AppHidesCredentials,
         InvariantId::AppBacksOff,
         InvariantId::AppNoPileUp,
-        InvariantId::AppStarts,
     ];
 }

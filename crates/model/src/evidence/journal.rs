@@ -595,4 +595,5 @@ pub enum Event {
         seen: Box<crate::ApplicationEvent>,
     },
     ForeignResponse(Box<crate::ForeignResponse>),
+    FaultLeftOut(Box<crate::LeftOutFault>),
 }

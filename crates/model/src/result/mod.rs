@@ -4,6 +4,7 @@ pub(crate) mod chart_data;
 pub(crate) mod client_failures;
 pub(crate) mod comparison;
 pub(crate) mod conformance;
+pub(crate) mod dependency;
 pub(crate) mod error_budget;
 pub(crate) mod growth;
 pub(crate) mod incident;
@@ -137,6 +138,12 @@ pub struct InvariantRow {
     pub metrics: Option<InvariantMetrics>,
 }
 
+impl InvariantRow {
+    pub fn does_not_apply(&self) -> bool {
+        self.metrics.as_ref().is_some_and(|metrics| metrics.does_not_apply)
+    }
+}
+
 /// The numbers of an invariant's row that reports need.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
@@ -164,6 +171,12 @@ pub struct InvariantMetrics {
     /// For `lease-expiry`: the longest time that a database user was seen after the end of its lease.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overstay_ms: Option<f64>,
+    /// Whether the run shows that the invariant is about something that no application does.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub does_not_apply: bool,
+    /// For `app-recovers`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub dependencies: Vec<crate::Dependency>,
     /// For `app-keeps-credentials`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub credentials: Vec<crate::CredentialLane>,

@@ -221,6 +221,10 @@ violation_codes! {
         AppLeaseLost = "app-lease-lost",
         /// An application let a token that it needs end without a replacement.
         AppTokenLost = "app-token-lost",
+        /// An application let a certificate expire without a replacement.
+        AppCertificateLost = "app-certificate-lost",
+        /// The server refused every renewal of an application's valid tokens.
+        AppRenewalRefused = "app-renewal-refused",
     }
     InvariantId::AppLogsInAgain.name() => {
         /// An application did not replace a token that the server rejects.
@@ -233,6 +237,10 @@ violation_codes! {
         AppUnhealthy = "app-unhealthy",
         /// A regular request of an application did not succeed again after a fault.
         AppNotServed = "app-not-served",
+        /// A job ended with exit code 0, although the cluster had not served it.
+        AppFalseSuccess = "app-false-success",
+        /// A job did not end, although the cluster served.
+        AppStuck = "app-stuck",
     }
     InvariantId::AppBacksOff.name() => {
         /// An application repeated failed requests without a pause.
@@ -245,6 +253,10 @@ violation_codes! {
     InvariantId::AppStarts.name() => {
         /// An application that was started during a fault did not work afterwards.
         AppNotStarted = "app-not-started",
+    }
+    InvariantId::AppHidesCredentials.name() => {
+        /// An application printed a token or its secret id after a request had failed.
+        AppCredentialLogged = "app-credential-logged",
     }
     InvariantId::StormOver.name() => {
         /// Logins of a storm were never served.
@@ -456,7 +468,8 @@ mod tests {
         wrong-data-served damaged-secret-unreadable damage-in-backup damage-replicated repair-failed
         damaged-after-repair destroyed-version-stored served-write-lost lease-too-long
         app-lease-lost app-token-lost app-locked-out app-exited app-unhealthy app-not-served app-retry-storm
-        app-pile-up app-not-started
+        app-pile-up app-not-started app-certificate-lost app-renewal-refused app-false-success app-stuck
+        app-credential-logged
         static-password-rejected static-password-not-rotated
         foreign-value-read unwritten-value-read rejected-value-read wrong-version-read secret-missing
         empty-response login-role-changed setting-never-written

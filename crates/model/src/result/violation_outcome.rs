@@ -20,6 +20,11 @@ impl ViolationCode {
                 | ClientRepeats
                 | AppLeaseLost
                 | AppTokenLost
+                | AppCertificateLost
+                | AppRenewalRefused
+                | AppFalseSuccess
+                | AppStuck
+                | AppCredentialLogged
                 | AppLockedOut
                 | AppExited
                 | AppUnhealthy

@@ -19,8 +19,11 @@ const EVIDENCE_LINES_MAX: usize = 5;
 
 /// The summary of a run in GitHub-flavoured Markdown, always below 1 MB.
 pub fn markdown(result: &RunResult) -> String {
-    let head =
-        group![Lead.text(summary_sentence::sentence(result, None)), sections::reasons(result, ROWS_MAX)];
+    let head = group![
+        sections::dependencies(result),
+        Lead.text(summary_sentence::sentence(result, None)),
+        sections::reasons(result, ROWS_MAX)
+    ];
     let summary = group![
         banner(result.verdict, labels::verdict_word(result.verdict), Plain.text(&result.scenario), head),
         twin_lines(result.twin.as_ref(), Format::Markdown),
@@ -68,7 +71,7 @@ fn invariants(result: &RunResult) -> Option<Block> {
             + " "
             + title_with_id(&row.id)
             + if row.gating { " (decides): " } else { " (for information): " }
-            + Strong.text(row.verdict.name())
+            + Strong.text(labels::invariant_verdict(row))
             + headline(row).map_or(Plain.text(", "), |worst| Plain.text(worst).between(": ", ". "))
             + result_rows::counts_line(row)
             + Plain.text(&row.note).between(". ", "");

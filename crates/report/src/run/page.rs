@@ -7,6 +7,7 @@ use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Code, Limit, Measured, Muted, Note, Plain, Strong, Tag};
 use crate::document::{self, Block, Format, Layout, Row, Span, Table, Text, banner, each, group, more, row};
 use crate::excuses::excuses_section;
+use crate::labels::DOES_NOT_APPLY;
 use crate::number_format::{count, counted, latency, moment};
 use crate::styled_labels::{badge, title_with_id};
 use crate::twin::twin_lines;
@@ -64,6 +65,7 @@ fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference],
     let nodes = if picture.lanes.is_empty() { None } else { Some(picture.lanes.len().saturating_sub(joins)) };
     let head = group![
         Normal.text(&result.summary),
+        sections::dependencies(result),
         Lead.text(summary_sentence::sentence(result, nodes)),
         sections::reasons(result, detail.rows),
         result_rows::reasons(result).is_empty().then(|| Normal.text(labels::verdict_meaning(result))),
@@ -204,7 +206,9 @@ fn invariant(row: &InvariantRow, detail: Detail) -> Block {
         Block::List(kinds.iter().take(detail.kinds).enumerate().map(violation).collect()),
         more(kinds.len(), detail.kinds, "kinds of violations in result.json"),
     ];
-    let title = badge(row.verdict, row.gating) + " " + title_with_id(&row.id);
+    let verdict =
+        if row.does_not_apply() { Tag.text(DOES_NOT_APPLY) } else { badge(row.verdict, row.gating) };
+    let title = verdict + " " + title_with_id(&row.id);
     Article.titled(title + decides(row.gating), body)
 }
 

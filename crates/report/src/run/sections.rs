@@ -1,7 +1,7 @@
 //! The sections that several formats of a run's report share. `most` limits their rows; `result.json` has
 //! all.
 
-use crate::document::ParagraphKind::{Caption, Line, Normal, Small};
+use crate::document::ParagraphKind::{Caption, Lead, Line, Normal, Small};
 use crate::document::SectionKind::{Main, Sub};
 use crate::document::Shape::{Number, Short};
 use crate::document::Style::{Code, Muted, Plain, Strong};
@@ -9,6 +9,12 @@ use crate::document::{Block, Table, each, group, indented, list, more, row};
 use crate::number_format::{duration, moment};
 use crate::{actions, alerts, labels, network, notable, number_format, result_rows, upgrade_steps};
 use vaultquake_model::{InvariantRow, RunResult};
+
+/// How each application depends on the cluster, which is what its owner looks for first.
+pub fn dependencies(result: &RunResult) -> Block {
+    let all = result.invariants.iter().flat_map(|row| &row.metrics).flat_map(|metrics| &metrics.dependencies);
+    each(all, |dependency| Lead.text(&dependency.summary))
+}
 
 pub fn reasons(result: &RunResult, most: usize) -> Block {
     let reasons = result_rows::reasons(result);

@@ -12,7 +12,8 @@ use crate::twin::twin_lines;
 use crate::{alerts, labels, notable, result_rows, summary_sentence, upgrade_steps, violations};
 use unicode_width::UnicodeWidthStr;
 use vaultquake_model::{
-    ALERTED_ROW, Excuse, Failover, InvariantId, InvariantRow, ObjectiveId, RunResult, TRAFFIC_ROW, Verdict,
+    ALERTED_ROW, Application, Excuse, Failover, InvariantId, InvariantRow, ObjectiveId, RunResult,
+    TRAFFIC_ROW, Verdict,
 };
 
 const SCENARIO_COLUMNS: usize = 40;
@@ -49,6 +50,7 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
             findings(result, BRIEF_MAX),
             listed("Missed, but not what this scenario tests", &missed),
             excuses(result),
+            irrelevant(result),
             listed("Undecided, and not expected", &undecided_invariants(result)),
             Line.text(Muted.text(format!(
                 "--all-rows and the report show {}.",
@@ -74,12 +76,17 @@ fn excuses(result: &RunResult) -> Block {
     })
 }
 
+fn irrelevant(result: &RunResult) -> Block {
+    let rows = result.invariants.iter().filter(|row| row.does_not_apply());
+    each(rows, |row| Hanging.text(format!("{} {}: {}.", row.id, labels::DOES_NOT_APPLY, row.note)))
+}
+
 /// Invariants that the run had data for, and could not decide. A pass says nothing about them. Only a long
 /// run can decide `no-leak`, so it would always be listed.
 fn undecided_invariants(result: &RunResult) -> Vec<&str> {
     let is_excused = |row: &InvariantRow| result.excuses.iter().any(|used| used.check == row.id);
     let rows = result.invariants.iter().filter(|row| !row.gating && row.verdict == Verdict::Inconclusive);
-    rows.filter(|row| !is_excused(row) && row.id != InvariantId::NoLeak.name())
+    rows.filter(|row| !is_excused(row) && !row.does_not_apply() && row.id != InvariantId::NoLeak.name())
         .map(|row| row.id.as_str())
         .collect()
 }
@@ -97,6 +104,7 @@ fn head(result: &RunResult) -> Block {
     let title = Strong.text(fit(&result.scenario, SCENARIO_COLUMNS)) + "  " + Muted.text(about);
     let reasons = result_rows::reasons(result);
     let head = group![
+        sections::dependencies(result),
         Lead.text(summary_sentence::sentence(result, None)),
         list(notable::reasons(&reasons, LINES_MAX).map(|reason| Strong.text(reason))),
         more(reasons.len(), LINES_MAX, "reasons in the report"),
@@ -229,14 +237,15 @@ fn rows(result: &RunResult) -> Vec<Promise> {
     let invariants = result_rows::invariants(result).into_iter().map(|row| {
         let nothing = row.checked == 0 && row.violations.is_empty();
         let measured = if nothing { "no data".to_owned() } else { violations::counted(row) };
-        // The note of `no-leak` says what was not measured.
-        let has_note = row.verdict != Verdict::Pass || row.id == InvariantId::NoLeak.name();
+        // The note of `no-leak` says what was not measured, and that of an application what it got away with.
+        let mut with_notes = Application::INVARIANTS.iter().chain([&InvariantId::NoLeak]);
+        let has_note = row.verdict != Verdict::Pass || with_notes.any(|id| id.name() == row.id);
         Promise {
             id: row.id.clone(),
             has_failed: row.verdict == Verdict::Fail,
             gating: row.gating,
             cells: ["always".to_owned(), measured, String::new(), count(row.checked)],
-            verdict: badge_style(row.verdict, row.gating).text(row.verdict.name()),
+            verdict: badge_style(row.verdict, row.gating).text(labels::invariant_verdict(row)),
             note: if has_note { row.note.clone() } else { String::new() },
         }
     });

@@ -14,14 +14,13 @@ mod attached_limits;
 mod command;
 mod execute;
 mod placeholders;
-mod redact;
 mod settings;
 
 pub use attached_limits::{creations, refusal, request_refusal, setup_actions};
 pub use placeholders::Names;
 
 use crate::fault::FaultContext;
-pub(crate) use redact::Redactor;
+use crate::redact::Redactor;
 use settings::Held;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};

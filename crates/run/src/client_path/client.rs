@@ -4,7 +4,7 @@ use super::process::{Process, Starter, command_of};
 use super::role::{create_login, nodes_with_token, role_options, secret_name};
 use super::setting::{ClientEnvironment, Trust};
 use super::watch::{Delivery, Subject, Watch};
-use crate::action::Redactor;
+use crate::redact::Redactor;
 use serde_json::json;
 use std::path::Path;
 use std::process::Command;

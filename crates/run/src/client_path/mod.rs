@@ -37,7 +37,7 @@ use application::RunningApplication;
 use futures_util::future::join_all;
 use pod_client::PodSetup;
 use pod_hook::PodHook;
-use recorder::Recorder;
+use recorder::{Recorder, RecorderOptions};
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -139,7 +139,8 @@ impl RunningPath {
         if !hosted_client::is_hosted(client, setting) {
             let mut url = route.endpoint.url.clone();
             if setting.scenario.records(client) {
-                let recorder = Recorder::start(&client.id, route, setting, trust, None).await?;
+                let recorder =
+                    Recorder::start(&client.id, route, setting, trust, RecorderOptions::default()).await?;
                 recorder.ledger.note_start(false);
                 url.clone_from(&recorder.url);
                 self.recorders.push(recorder);
@@ -214,7 +215,7 @@ impl RunningPath {
             }
         };
         tokio::select! {
-            _ = futures_util::future::join(delivered, self.recorded.settle()) => {}
+            _ = futures_util::future::join(delivered, self.recorded.finish()) => {}
             () = stopped => {}
         }
         self.watching.shutdown().await;

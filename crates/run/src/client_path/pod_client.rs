@@ -6,7 +6,7 @@ use super::pod_starts::ClientPods;
 use super::role::{nodes_with_token, role_options, secret_name};
 use super::setting::ClientEnvironment;
 use super::watch::{Subject, Watch};
-use crate::action::Redactor;
+use crate::redact::Redactor;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -3,8 +3,8 @@
 
 use super::pod::Pod;
 use super::pod_hook::PodHook;
-use crate::action::Redactor;
 use crate::log_errors::last_errors;
+use crate::redact::Redactor;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};

@@ -1,18 +1,18 @@
 //! A program that runs beside the cluster until the run ends, with its log and its ports.
 
-use crate::action::Redactor;
 use crate::log_errors::last_errors;
+use crate::redact::Redactor;
 use rustix::process::Signal;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, ExitStatus};
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_model::Program;
 use vaultquake_model::error::Result;
 
-const LOG: &str = "log";
+pub(super) const LOG: &str = "log";
 const TAIL_BYTES: u64 = 64 << 10;
 
 /// Dropping it ends the program and everything that it has started.
@@ -48,11 +48,15 @@ impl Process {
 
     /// How it ended; `None` while it runs.
     pub fn ended(&mut self) -> Option<String> {
+        self.exit_status().map(describe)
+    }
+
+    pub fn exit_status(&mut self) -> Option<ExitStatus> {
         if !self.child.is_over() {
             return None;
         }
         self.child.destroy_group();
-        self.child.ended().map(describe)
+        self.child.ended()
     }
 
     pub fn why_ended(&mut self) -> Option<String> {

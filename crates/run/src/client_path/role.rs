@@ -38,6 +38,10 @@ pub(super) fn role_options(id: &str, role: &ClientRole, setting: &ClientEnvironm
     body
 }
 
+pub(super) fn role_path(id: &str, setting: &ClientEnvironment) -> String {
+    format!("auth/{}/role/{}client-{id}", setting.approle_mount(), setting.prefix)
+}
+
 /// The token comes from another secret id, which leaves all uses to the client.
 pub(super) async fn create_login(
     id: &str,
@@ -47,7 +51,7 @@ pub(super) async fn create_login(
     with_token: bool,
 ) -> Result<TenantAccess, BootstrapError> {
     let mount = &setting.approle_mount();
-    let role = format!("auth/{mount}/role/{}client-{id}", setting.prefix);
+    let role = role_path(id, setting);
     operator.post(&role, options).await?;
     let role_id = text(&operator.get(&format!("{role}/role-id")).await?.body["data"]["role_id"]);
     let mut access =

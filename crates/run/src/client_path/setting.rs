@@ -8,7 +8,7 @@ use std::time::Instant;
 use std::{fs, io};
 use tokio_rustls::TlsAcceptor;
 use vaultquake_client::certificates::RunCa;
-use vaultquake_client::{Client, Endpoint, TlsMaterial};
+use vaultquake_client::{Client, ClientTrust, Endpoint, TlsMaterial};
 use vaultquake_cluster::backend::containers::ContainerCluster;
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::bootstrap::{CreatedResource, Progress};
@@ -55,6 +55,11 @@ pub(super) struct Trust {
 impl Trust {
     pub fn acceptor(&self) -> Result<TlsAcceptor> {
         crate::site::tls_acceptor(&self.identity, &self.identity)
+    }
+
+    /// It also asks each client for a certificate.
+    pub fn acceptor_of_clients(&self, clients: Arc<ClientTrust>) -> Result<TlsAcceptor> {
+        crate::site::tls_acceptor_with(&self.identity, &self.identity, clients)
     }
 
     pub fn service(&self, id: &str, url: &str) -> Result<Node> {

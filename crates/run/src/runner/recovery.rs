@@ -3,6 +3,7 @@
 
 use super::Stop;
 use super::membership::{DeadVoters, wait_until_whole};
+use crate::client_path::Recorded;
 use crate::fault::FaultContext;
 use crate::observe;
 use std::time::{Duration, Instant};
@@ -43,23 +44,46 @@ pub(super) async fn record_redundancy(scenario: &Scenario, faults: &FaultContext
 /// Continues the load after the last fault, so that there are requests to judge: for as long as the scenario
 /// says, and longer if the recovered cluster does not yet serve requests. The limit is the time for the
 /// recovery.
-pub(super) async fn hold(scenario: &Scenario, faults: &FaultContext, engine: &LoadEngine, stop: &Stop) {
+pub(super) async fn hold(
+    scenario: &Scenario,
+    faults: &FaultContext,
+    engine: &LoadEngine,
+    recorded: &Recorded,
+    stop: &Stop,
+) {
     engine.count_successes_from_now();
     let began = Instant::now();
-    stop.wait(scenario.recovery.hold.0).await;
+    stop.race(wait_under_load(scenario.recovery.hold.0, scenario, engine, recorded)).await;
     let disturbs = scenario.timeline.iter().any(|step| !step.fault.is_non_disruptive());
-    let kinds = [false, true]
-        .map(|writes| (writes, scenario.load.iter().any(|load| load.workload.stores_a_version() == writes)));
-    let serves =
-        || kinds.iter().all(|&(writes, is_asked)| !is_asked || engine.successes(writes) >= SUCCESSES_MIN);
     while disturbs
         && !faults.needs_person()
         && !stop.is_asked()
-        && !serves()
+        && !has_enough_successes(scenario, engine)
         && began.elapsed() < scenario.recovery.within.0
     {
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
+}
+
+/// Waits for this time. With idle applications, it waits only until the load can be judged.
+pub(super) async fn wait_under_load(
+    time: Duration,
+    scenario: &Scenario,
+    engine: &LoadEngine,
+    recorded: &Recorded,
+) {
+    let began = Instant::now();
+    recorded.wait_unless_idle(time).await;
+    while began.elapsed() < time && !has_enough_successes(scenario, engine) {
+        tokio::time::sleep(Duration::from_millis(100)).await;
+    }
+}
+
+fn has_enough_successes(scenario: &Scenario, engine: &LoadEngine) -> bool {
+    [false, true].into_iter().all(|writes| {
+        let is_sent = scenario.load.iter().any(|load| load.workload.stores_a_version() == writes);
+        !is_sent || engine.successes(writes) >= SUCCESSES_MIN
+    })
 }
 
 /// Waits for the watches of tokens and leases. Each one ends within a limited time.

@@ -4,7 +4,8 @@
 use super::actions::names;
 use super::run_error::setup_failed;
 use super::{RunError, Testbed};
-use crate::action::{Names, Redactor, creations, request_refusal, setup_actions};
+use crate::action::{Names, creations, request_refusal, setup_actions};
+use crate::redact::Redactor;
 use serde_json::Value;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

@@ -6,7 +6,7 @@ use super::collect_evidence::{Collecting, read_configuration, with_hang_limits};
 use super::housekeeping::{Housekeeping, LongRun};
 use super::load_plan::{database_plan, program_plan, service_clients};
 use super::pre_upgrade_snapshot::snapshot_first;
-use super::recovery::{hold, join_watchers, record_redundancy};
+use super::recovery::{hold, join_watchers, record_redundancy, wait_under_load};
 use super::remote_runners::remote_runners;
 use super::request_loads::{self, Presets};
 use super::restore::{Restoring, take_snapshot};
@@ -18,7 +18,7 @@ use super::timeline::Timeline;
 use super::token_renewal::{check_token_lives, keep_alive};
 use super::{BackendChoice, RunError, StopReason, actions, alerts, logged_traffic, membership};
 use crate::action::ActionContext;
-use crate::client_path::{ClientEnvironment, RunningPath};
+use crate::client_path::{ClientEnvironment, Recorded, RunningPath};
 use crate::fault::{BACK_WITHIN, DamageChecks, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
 use crate::snapshot_copy::Playlist;
@@ -96,9 +96,9 @@ impl Run<'_> {
         let acting = actions::acting(self, faults.clone(), plan.programs.clone());
 
         let phases = Box::pin(async {
-            self.warm_up_and_steady(&mut load).await;
+            self.warm_up_and_steady(&mut load, &engine, &path.recorded).await;
             self.inject_faults(&faults, &engine, &acting, &path, &steps, long_run).await;
-            self.recover(&faults, &engine, &acting).await
+            self.recover(&faults, &engine, &acting, &path.recorded).await
         });
         let snapshot = faults.with_probes(phases).await;
         path.finish(scenario.recovery.within.0, stop.asked(), journal).await;
@@ -382,7 +382,7 @@ impl Run<'_> {
         })
     }
 
-    async fn warm_up_and_steady(&self, load: &mut RunningLoad) {
+    async fn warm_up_and_steady(&self, load: &mut RunningLoad, engine: &LoadEngine, recorded: &Recorded) {
         let scenario = &self.request.scenario;
         let stop = self.stop;
         self.phase(Phase::WarmUp, Some(scenario.warm_up.0));
@@ -392,7 +392,7 @@ impl Run<'_> {
             if scenario.load.iter().any(is_ramp) {
                 stop.race(load.ramp_ended()).await;
             } else {
-                stop.wait(scenario.steady.0).await;
+                stop.race(wait_under_load(scenario.steady.0, scenario, engine, recorded)).await;
             }
         }
     }
@@ -450,6 +450,7 @@ impl Run<'_> {
         faults: &Arc<FaultContext>,
         engine: &Arc<LoadEngine>,
         acting: &ActionContext,
+        recorded: &Recorded,
     ) -> Option<Vec<u8>> {
         let Self { request, folder, stop, .. } = *self;
         let scenario = &request.scenario;
@@ -465,7 +466,7 @@ impl Run<'_> {
         if scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
             snapshot = take_snapshot(faults, folder).await;
         }
-        hold(scenario, faults, engine, stop).await;
+        hold(scenario, faults, engine, recorded, stop).await;
         // Others wait for the place of a run that has missed its limit anyway.
         if has_recovered || !view.is_crowded() {
             record_redundancy(scenario, faults, stop).await;

@@ -34,4 +34,4 @@ pub use planned_nodes::planned_nodes;
 pub use rewritten::rewritten_differences;
 pub(crate) use services::Services;
 pub(crate) use surroundings::Site;
-pub(crate) use surroundings::tls_acceptor;
+pub(crate) use surroundings::{tls_acceptor, tls_acceptor_with};

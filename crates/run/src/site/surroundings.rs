@@ -4,6 +4,8 @@ use super::account::Account;
 use ipnet::Ipv4Net;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
+use rustls::server::NoClientAuth;
+use rustls::server::danger::ClientCertVerifier;
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
 use std::net::{IpAddr, Ipv4Addr, SocketAddr, TcpListener};
@@ -119,9 +121,17 @@ impl Site {
 
 /// Both are PEM.
 pub fn tls_acceptor(certificate: &[u8], key: &[u8]) -> Result<TlsAcceptor> {
+    tls_acceptor_with(certificate, key, Arc::new(NoClientAuth))
+}
+
+pub fn tls_acceptor_with(
+    certificate: &[u8],
+    key: &[u8],
+    clients: Arc<dyn ClientCertVerifier>,
+) -> Result<TlsAcceptor> {
     let config = rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
         .with_safe_default_protocol_versions()?
-        .with_no_client_auth()
+        .with_client_cert_verifier(clients)
         .with_single_cert(
             vec![CertificateDer::from_pem_slice(certificate)?],
             PrivateKeyDer::from_pem_slice(key)?,

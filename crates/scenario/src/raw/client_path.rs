@@ -1,4 +1,4 @@
-//! The raw form of `balancers` and `clients`. The doc comments are written for authors of scenarios.
+//! The raw form of `balancers`, `clients` and `applications`. The doc comments are written for authors of scenarios.
 
 use crate::schema_values::*;
 use crate::spanned::Spanned;
@@ -132,6 +132,66 @@ pub(crate) struct RawApplication {
     /// How long it may take to work again once the cluster serves. Defaults to 20s.
     #[schemars(with = "Option<DurationText>")]
     pub recovers_within: Option<Text>,
+    /// How it logs in, if not with AppRole or VAULT_TOKEN.
+    pub login: Option<Spanned<RawLogin>>,
+    /// The period of its VAULT_TOKEN. An outage that outlasts this token leaves the run inconclusive. Defaults to its
+    /// `token_ttl`.
+    #[schemars(with = "Option<DurationText>")]
+    pub token_period: Option<Text>,
+    /// `job` if it ends when its work is done, or `service`, which meets every fault. By default it is a job if its first run
+    /// ends with exit code 0 before anything has gone wrong.
+    #[schemars(with = "Option<NameText>")]
+    pub kind: Option<Text>,
+    /// If it holds no lease and sends no request for this long after its start, the run waits no longer and injects only the
+    /// faults with `aim: start`. The run does not wait for a job that has ended either. At least 30s.
+    #[schemars(with = "Option<DurationText>")]
+    pub idle_after: Option<Text>,
+    /// The TTLs in production, to which the result projects what it saw.
+    pub real_ttls: Option<RawRealTtls>,
+}
+
+/// The login of an application. It needs one of `kubernetes`, `jwt` and `cert`.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields, expecting = "a mapping such as `{ kubernetes: ROLE }`")]
+#[schemars(rename = "login")]
+pub(crate) struct RawLogin {
+    /// Its role. It logs in as a pod, with a service account token that is replaced as the kubelet does.
+    pub kubernetes: Option<Text>,
+    /// Its role. It logs in with the JWT in VQ_JWT_FILE, which is replaced before it expires.
+    pub jwt: Option<Text>,
+    /// A PEM file with its certificate or its CA, or `new` for one in VAULT_CLIENT_CERT and VAULT_CLIENT_KEY.
+    pub cert: Option<Text>,
+    /// For `cert`: the name of its role. Defaults to `app`.
+    pub role: Option<Text>,
+    /// The path of the auth method. Defaults to the name of the method.
+    pub mount: Option<Text>,
+    /// A further variable that names the file with the JWT.
+    pub token_file_in: Option<Text>,
+    /// How long each JWT is valid. Defaults to 30s.
+    #[schemars(with = "Option<DurationText>")]
+    pub account_ttl: Option<Text>,
+    /// Replaces that of `approle`.
+    #[schemars(with = "Option<DurationText>")]
+    pub token_ttl: Option<Text>,
+    /// Replaces that of `approle`.
+    #[schemars(with = "Option<DurationText>")]
+    pub token_max_ttl: Option<Text>,
+}
+
+/// The TTLs that an application has in production.
+#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[serde(default, deny_unknown_fields, expecting = "a mapping such as `{ token: 1h, lease: 24h }`")]
+#[schemars(rename = "real-ttls")]
+pub(crate) struct RawRealTtls {
+    /// Defaults to that of the blueprint.
+    #[schemars(with = "Option<DurationText>")]
+    pub token: Option<Text>,
+    /// Defaults to that of the blueprint's database.
+    #[schemars(with = "Option<DurationText>")]
+    pub lease: Option<Text>,
+    /// Defaults to 24h.
+    #[schemars(with = "Option<DurationText>")]
+    pub certificate: Option<Text>,
 }
 
 /// Options of a client's AppRole role. Times are whole seconds.

@@ -1,6 +1,6 @@
 //! Checks `balancers`, `clients` and `applications`, with the configuration files that they name.
 
-use super::program;
+use super::{application_keys, program};
 use crate::error_collector::{ErrorCollector, check_all, node_ids, optional};
 use crate::raw::RawScenario;
 use crate::raw::client_path::{RawApplication, RawBalancer, RawClient, RawClientRole, RawHealthCheck};
@@ -13,8 +13,8 @@ use vaultquake_input::client_path::{
     balancer_config, parse_secrets,
 };
 use vaultquake_model::{
-    Application, Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole, ClientSetup,
-    ConfigFile, HealthCheck, Program, Requirement, Route, RunningClient, Scenario, Span,
+    Application, ApplicationKind, Balancer, BalancerKind, Blueprint, ClientKind, ClientPath, ClientRole,
+    ClientSetup, ConfigFile, HealthCheck, Program, Requirement, Route, RunningClient, Scenario, Span,
 };
 
 /// Each is a process with tens of MB.
@@ -259,7 +259,21 @@ fn application(
         }
         _ => program::command(checker, &raw.command, &["{server}"]),
     };
-    let approle = role(checker, raw.approle.as_ref().unwrap_or(&RawClientRole::default()));
+    let mut approle = role(checker, raw.approle.as_ref().unwrap_or(&RawClientRole::default()));
+    let login = optional(&raw.login, |raw| application_keys::login(checker, raw, approle.as_mut()?));
+    let real_ttls = optional(&raw.real_ttls, |raw| application_keys::real_ttls(checker, raw));
+    let kinds = ApplicationKind::ALL.map(|kind| (kind.name(), kind));
+    let kind = optional(&raw.kind, |text| checker.one_of(text, "kind", kinds));
+    if kind == Some(Some(ApplicationKind::Job)) {
+        refuse(
+            checker,
+            raw.probe.as_ref(),
+            "a job has no `probe`",
+            "its exit code is its result; remove this key",
+        );
+    }
+    let token_period = checker.whole_seconds(raw.token_period.as_ref(), SECOND);
+    let idle_after = checker.whole_seconds(raw.idle_after.as_ref(), Application::IDLE_AFTER_MIN);
     let within = checker.whole_seconds(raw.recovers_within.as_ref(), Span::from_secs(1));
     let probe = raw.probe.as_ref().and_then(|text| checker.not_blank(text, "probe"));
     let secrets = raw.secrets.as_ref().and_then(|path| read(checker, path));
@@ -286,10 +300,15 @@ fn application(
         program: Program { folder: checker.folder.to_string_lossy().into_owned(), ..running(command?) },
         route,
         approle: approle?,
+        login: login?,
+        token_period: token_period?,
         probe,
         secrets,
         restart: raw.restart,
         recovers_within: within?.unwrap_or(Application::RECOVERS_WITHIN),
+        kind: kind?,
+        idle_after: idle_after?,
+        real_ttls: real_ttls?.unwrap_or_default(),
     })
 }
 

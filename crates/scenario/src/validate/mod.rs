@@ -5,6 +5,7 @@ pub(crate) mod abort;
 pub(crate) mod action;
 pub(crate) mod alert;
 pub(crate) mod application;
+pub(crate) mod application_keys;
 pub(crate) mod assertion;
 pub(crate) mod audit;
 pub(crate) mod blueprint;

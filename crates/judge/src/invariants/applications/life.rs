@@ -1,16 +1,21 @@
 //! The processes, credentials and requests of one application, and the outages of its route.
 
 use crate::facts::Facts;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use vaultquake_model::{
-    Application, ApplicationEvent as Seen, Entry, Event, HeldKind, IssuedCredential, RecordedRequest, Target,
+    Application, ApplicationEvent as Seen, ApplicationKind, Entry, Event, HeldKind, IssuedCredential,
+    RecordedRequest, Refusal, Target,
 };
 
 /// The route is probed twice a second, and the server counts TTLs in whole seconds.
 pub const RESOLUTION_MS: f64 = 1_000.0;
 /// What an application gets in this time is what it needs at once.
 pub const BEGINNING_MS: f64 = 2_000.0;
+/// HashiCorp's Go library gives a token up when at most this share of its TTL is left.
+const GIVEN_UP_SHARE: f64 = 0.2;
+pub const OUTLASTED: &str =
+    "could not renew its VAULT_TOKEN, because an outage outlasted it; raise `token_period`";
 
 pub struct Life<'f> {
     pub id: &'f str,
@@ -25,6 +30,13 @@ pub struct Life<'f> {
     /// Sorted, and apart from each other.
     pub outages: Vec<Range<f64>>,
     pub health: Vec<(&'f Entry, bool)>,
+    pub refusals: Vec<(&'f Entry, &'f Refusal)>,
+    /// The numbers of the tokens with which a lease ends.
+    carriers: BTreeSet<u32>,
+    /// When its output first had a token or its secret id.
+    pub credential_in_output: Option<&'f Entry>,
+    pub is_output_searched: bool,
+    pub is_job: bool,
     pub is_bypassed: bool,
 }
 
@@ -37,8 +49,23 @@ pub struct Process<'f> {
 
 pub struct Exit<'f> {
     pub how: &'f str,
-    pub is_restarted: bool,
+    pub kind: ExitKind,
     pub entry: &'f Entry,
+}
+
+#[derive(Clone, Copy, PartialEq)]
+pub enum ExitKind {
+    /// A service has ended, and nothing starts it again.
+    Final,
+    Restarted,
+    JobSucceeded,
+    JobFailed,
+}
+
+impl<'f> Process<'f> {
+    pub fn exit_of(&self, kind: ExitKind) -> Option<&Exit<'f>> {
+        self.exit.as_ref().filter(|exit| exit.kind == kind)
+    }
 }
 
 pub struct Requests<'f> {
@@ -46,13 +73,14 @@ pub struct Requests<'f> {
     pub count: u32,
     pub sent_ms: f64,
     pub entry: &'f Entry,
+    /// Whether they were redirected, and did not arrive anywhere.
+    is_dead_end: bool,
 }
 
-impl<'f> Requests<'f> {
-    /// The first part of its path, if that is a secrets engine. The rest may depend on the application's own
-    /// users.
-    pub fn mount(&self) -> Option<&'f str> {
-        self.request.path.split('/').next().filter(|first| !["sys", "auth"].contains(first))
+impl Requests<'_> {
+    /// Whether the application got nothing from them.
+    pub fn has_failed(&self) -> bool {
+        self.request.has_failed() || self.is_dead_end
     }
 
     /// Whether they got no response, or a server error.
@@ -88,6 +116,15 @@ impl<'f> Credential<'f> {
         self.renewals.last().unwrap_or(&self.entry)
     }
 
+    /// The server may end it up to a second early, but not before the application has revoked it.
+    pub fn may_have_ended(&self, t_ms: f64) -> bool {
+        t_ms > self.end_ms - if self.end == End::Released { 0.0 } else { RESOLUTION_MS }
+    }
+
+    pub fn is_given(&self) -> bool {
+        self.issued.source == IssuedCredential::GIVEN
+    }
+
     pub fn is_of_login(&self) -> bool {
         self.issued.is_of_login()
     }
@@ -96,6 +133,7 @@ impl<'f> Credential<'f> {
         match self.issued.kind {
             HeldKind::Token => "token".into(),
             HeldKind::Lease => format!("lease on {}", self.issued.source),
+            HeldKind::Certificate => format!("certificate from {}", self.issued.source),
         }
     }
 }
@@ -123,6 +161,11 @@ impl<'f> Life<'f> {
             requests: Default::default(),
             outages: Default::default(),
             health: Default::default(),
+            refusals: Default::default(),
+            carriers: Default::default(),
+            credential_in_output: None,
+            is_output_searched: false,
+            is_job: spec.is_some_and(|spec| spec.kind == Some(ApplicationKind::Job)),
             is_bypassed: false,
         };
         for entry in &facts.run.journal {
@@ -132,8 +175,9 @@ impl<'f> Life<'f> {
             }
         }
         for lease in 0..life.credentials.len() {
-            let token =
-                life.credential(life.credentials[lease].issued.token).map(|token| (token.end_ms, token.end));
+            let token = life
+                .credential(life.credentials[lease].issued.ends_with())
+                .map(|token| (token.end_ms, token.end));
             let lease = &mut life.credentials[lease];
             if let Some((end_ms, end)) = token.filter(|(end_ms, _)| *end_ms < lease.end_ms) {
                 lease.end_ms = end_ms.max(lease.last_entry().t_ms);
@@ -142,6 +186,7 @@ impl<'f> Life<'f> {
             }
         }
         life.requests.sort_by(|a, b| a.sent_ms.total_cmp(&b.sent_ms));
+        life.mark_dead_ends();
         life.complete_outages();
         life
     }
@@ -162,14 +207,26 @@ impl<'f> Life<'f> {
             }
             Seen::Stopped => self.end_process(t_ms, None),
             Seen::Exited { how, is_restarted } => {
-                self.end_process(t_ms, Some(Exit { how, is_restarted: *is_restarted, entry }))
+                let kind = if *is_restarted { ExitKind::Restarted } else { ExitKind::Final };
+                self.end_process(t_ms, Some(Exit { how, kind, entry }))
             }
-            Seen::Requests { request, count, sent_ms } => {
-                self.requests.push(Requests { request, count: *count, sent_ms: *sent_ms, entry })
+            Seen::JobEnded { how, has_succeeded } => {
+                let kind = if *has_succeeded { ExitKind::JobSucceeded } else { ExitKind::JobFailed };
+                self.is_job = true;
+                self.end_process(t_ms, Some(Exit { how, kind, entry }))
             }
+            Seen::Requests { request, count, sent_ms } => self.requests.push(Requests {
+                request,
+                count: *count,
+                sent_ms: *sent_ms,
+                entry,
+                is_dead_end: false,
+            }),
+            Seen::Refused(refusal) => self.refusals.push((entry, refusal)),
             Seen::Issued(issued) => {
                 let expires_ms = after(issued.ttl_s);
                 let renewals = Vec::new();
+                self.carriers.extend(issued.ends_with());
                 self.credentials.push(Credential {
                     issued,
                     entry,
@@ -208,6 +265,8 @@ impl<'f> Life<'f> {
                 self.outages.last_mut().into_iter().for_each(|outage| outage.end = t_ms)
             }
             Seen::Health { passes } => self.health.push((entry, *passes)),
+            Seen::CredentialInOutput => self.credential_in_output = Some(entry),
+            Seen::OutputSearched => self.is_output_searched = true,
             Seen::Bypassed => self.is_bypassed = true,
         }
     }
@@ -216,6 +275,19 @@ impl<'f> Life<'f> {
         if let Some(process) = self.processes.last_mut().filter(|process| process.ms.end >= t_ms) {
             process.ms.end = t_ms;
             process.exit = exit;
+        }
+    }
+
+    /// The recorder cannot count the connections that a dead leader refuses, so the redirect stands for them.
+    fn mark_dead_ends(&mut self) {
+        for index in 0..self.requests.len() {
+            let Requests { request, sent_ms, .. } = self.requests[index];
+            if !request.is_redirected() || request.is_about_node() {
+                continue;
+            }
+            let mut nearby = self.requests_in(&(sent_ms - RESOLUTION_MS..sent_ms + RESOLUTION_MS));
+            let has_arrived = nearby.any(|it| it.request.path == request.path && !it.request.is_redirected());
+            self.requests[index].is_dead_end = !has_arrived;
         }
     }
 
@@ -236,6 +308,21 @@ impl<'f> Life<'f> {
             earlier.end = if overlaps { earlier.end.max(later.end) } else { earlier.end };
             overlaps
         });
+    }
+
+    pub fn why_unjudgeable(&self) -> Option<&'static str> {
+        if self.is_bypassed {
+            Some("was redirected to an address that has no recorder")
+        } else if !self.requests.iter().any(|it| it.request.is_served()) {
+            Some("was never served")
+        } else {
+            None
+        }
+    }
+
+    pub fn has_ended_before_any_outage(&self) -> bool {
+        let first = &self.processes[0];
+        first.exit_of(ExitKind::Final).is_some() && self.outages_in(first.ms.clone()).next().is_none()
     }
 
     pub fn within_ms(&self) -> f64 {
@@ -275,9 +362,49 @@ impl<'f> Life<'f> {
         request.renews.is_some() || self.credentials.iter().any(|held| held.issued.source == request.path)
     }
 
+    /// Whether a token served only the requests right after its login, and no lease ends with it.
+    pub fn is_used_once(&self, token: &Credential) -> bool {
+        let number = Some(token.issued.number);
+        let later = token.entry.t_ms + IssuedCredential::FIRST_USE_MS..token.end_ms;
+        token.renewals.is_empty()
+            && !self.requests_in(&later).any(|it| it.request.token == number)
+            && !self.carries_lease(token)
+    }
+
+    pub fn carries_lease(&self, token: &Credential) -> bool {
+        self.carriers.contains(&token.issued.number)
+    }
+
+    /// Whether it is a VAULT_TOKEN that the application tried to keep, and of which an outage left almost
+    /// nothing. With its real period it would have had the time.
+    pub fn is_outlasted_by_outage(&self, token: &Credential) -> bool {
+        let last_part = token.end_ms - GIVEN_UP_SHARE * f64::from(token.issued.ttl_s) * 1e3..token.end_ms;
+        let mut in_life = self.requests_in(&(token.entry.t_ms..token.end_ms));
+        token.is_given()
+            && token.end == End::Expired
+            && in_life.any(|it| it.request.renews == Some(token.issued.number))
+            && self.outages_in(last_part).next().is_some()
+    }
+
+    /// Whether it was refused for such a token, so that what it did next says nothing about it.
+    pub fn has_lost_given_token(&self) -> bool {
+        let rejected = self.requests.iter().filter(|it| it.request.is_rejected());
+        rejected.filter_map(|it| self.ended_token(it)).any(|token| self.is_outlasted_by_outage(token))
+    }
+
     /// The token of the requests, if that had ended.
     pub fn ended_token(&self, sent: &Requests) -> Option<&Credential<'f>> {
-        self.credential(sent.request.token).filter(|token| sent.sent_ms > token.end_ms - RESOLUTION_MS)
+        self.credential(sent.request.token).filter(|token| token.may_have_ended(sent.sent_ms))
+    }
+
+    pub fn is_in_outage(&self, t_ms: f64) -> bool {
+        self.outages_in(t_ms..t_ms).next().is_some()
+    }
+
+    /// The first refusal of this request in this time.
+    pub fn refusal_of(&self, request: &RecordedRequest, ms: &Range<f64>) -> Option<&'f Refusal> {
+        let within = self.refusals.iter().filter(|(entry, _)| ms.contains(&entry.t_ms));
+        within.map(|(_, it)| *it).find(|it| it.path == request.path && Some(it.status) == request.status)
     }
 
     pub fn outages_in(&self, ms: Range<f64>) -> impl Iterator<Item = &Range<f64>> {

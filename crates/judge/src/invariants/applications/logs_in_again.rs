@@ -1,9 +1,11 @@
-//! `app-logs-in-again`: an application stops sending a token that has ended, and gets a new one.
+//! `app-logs-in-again`: an application stops sending a token that has ended, and gets a new one. A login that
+//! the server refuses is none.
 
 pub use super::has_data;
 
-use super::life::{End, Life, Requests};
-use super::{Checked, Findings, judge};
+use super::life::{End, Exit, ExitKind, Life, Process, Requests};
+use super::usage::Usage;
+use super::{Checked, Findings, Invariant};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeMap;
 use vaultquake_model::{FaultKind, ViolationCode as Code, counted};
@@ -11,23 +13,88 @@ use vaultquake_model::{FaultKind, ViolationCode as Code, counted};
 /// An application that ignores rejections for longer may only be waiting for the end of its TTL.
 const REACTS_WITHIN_MS: f64 = 5_000.0;
 
+pub(super) const INVARIANT: Invariant = Invariant {
+    judge,
+    why_irrelevant,
+    why_untested: |_| "it never needed a second login; add `revoke-logins: all` to the timeline",
+};
+
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "it never needed a second login; one that uses only VAULT_TOKEN cannot be judged", invariant)
+    INVARIANT.check(facts)
 }
 
-fn invariant(life: &Life, found: &mut Findings) {
+fn why_irrelevant(life: &Life) -> Option<String> {
+    // A client of the scenario hands its token to others.
+    life.spec?;
+    let is_rejected = |sent: &Requests| sent.request.is_rejected() && life.ended_token(sent).is_some();
+    let is_refused_login = |sent: &Requests| sent.request.is_login() && sent.request.is_rejected();
+    let reason = if life.requests.iter().any(is_refused_login) {
+        return None;
+    } else if !life.credentials.iter().any(|held| held.is_of_login()) {
+        "uses only VAULT_TOKEN, and has no login"
+    } else if life.is_job && !life.requests.iter().any(is_rejected) {
+        "logs in for each run, and no run outlasted its token"
+    } else if Usage::of(life).is_only_at_start() {
+        "needs its token only to start"
+    } else {
+        return None;
+    };
+    Some(reason.into())
+}
+
+/// How a process ended that should have gone on, or succeeded.
+fn failed_exit<'p>(process: &'p Process) -> Option<&'p Exit<'p>> {
+    process.exit_of(ExitKind::Final).or(process.exit_of(ExitKind::JobFailed))
+}
+
+/// Returns whether the server refused a login that the process needed.
+fn judge_refused_logins(life: &Life, process: &Process, found: &mut Findings) -> bool {
+    let logins: Vec<_> = life.requests_in(&process.ms).filter(|it| it.request.is_login()).collect();
+    let mut has_finding = false;
+    for attempts in logins.split_inclusive(|it| it.request.is_served()) {
+        let refused = attempts.iter().filter_map(|it| Some((it, life.refusal_of(it.request, &process.ms)?)));
+        let refused: Vec<_> = refused.collect();
+        let Some((first, refusal)) = refused.first() else { continue };
+        let success = attempts.last().filter(|it| it.request.is_served());
+        let until_ms = success.map_or(process.ms.end, |it| it.sent_ms);
+        let is_late = life.chance_ms(first.sent_ms..until_ms) > life.within_ms();
+        let last_ms = (until_ms - life.within_ms()).max(first.sent_ms)..until_ms;
+        let has_other_way =
+            life.requests_in(&last_ms).any(|it| it.request.is_served() && it.request.mount().is_some());
+        if has_other_way || success.is_some() && !is_late || process.exit_of(ExitKind::Restarted).is_some() {
+            continue;
+        }
+        has_finding = true;
+        let count = counted(refused.iter().map(|(it, _)| u64::from(it.count)).sum(), "login");
+        let length = seconds(until_ms - first.sent_ms);
+        if is_late {
+            let what = format!("could not log in for {length}. The server refused {count}: {refusal}");
+            found.violate(Code::AppLockedOut, what, [first.entry]);
+        } else if let Some(exit) = failed_exit(process) {
+            let what = format!("ended with {} after the server had refused {count}: {refusal}", exit.how);
+            found.violate(Code::AppLockedOut, what, [first.entry, exit.entry]);
+        } else {
+            found.undecided =
+                Some(format!("had not logged in {length} after a refusal, when it ended: {refusal}"));
+        }
+    }
+    has_finding
+}
+
+fn judge(life: &Life, found: &mut Findings) {
     let ends = || life.credentials.iter().filter(|held| held.is_of_login()).map(|held| held.end);
     let has_revocation = life.facts.faults.iter().any(|fault| fault.kind == FaultKind::RevokeLogins);
-    if has_revocation
-        && ends().next().is_some()
-        && ends().all(|end| matches!(end, End::Expired | End::MaxTtl))
-    {
+    let keeps_tokens = life.credentials.iter().any(|held| held.is_of_login() && !life.is_used_once(held));
+    if has_revocation && keeps_tokens && ends().all(|end| matches!(end, End::Expired | End::MaxTtl)) {
         found.undecided = Some("had no token left that `revoke-logins` could revoke".into());
     }
     for process in &life.processes {
         let logins = life.credentials.iter().filter(|held| held.is_of_login()).map(|held| held.entry.t_ms);
         let logins_ms: Vec<_> = logins.filter(|t_ms| process.ms.contains(t_ms)).collect();
         found.tested += logins_ms.len().saturating_sub(1) as u64;
+        if judge_refused_logins(life, process, found) {
+            continue;
+        }
         let mut by_token = BTreeMap::<_, Vec<&Requests>>::new();
         for sent in life.requests_in(&process.ms).filter(|it| it.request.is_rejected()) {
             if life.ended_token(sent).is_some_and(|token| token.is_of_login()) {
@@ -48,6 +115,8 @@ fn invariant(life: &Life, found: &mut Findings) {
                 End::MaxTtl => "had reached the maximum TTL",
                 End::RevokedByFault | End::Released => "was revoked",
             };
+            let has_lost_work = rejected.iter().any(|it| it.request.mount().is_some());
+            let hidden_failure = if has_lost_work { process.exit_of(ExitKind::JobSucceeded) } else { None };
             if life.chance_ms(first.sent_ms..until_ms) > life.within_ms() {
                 let did = if login_ms.is_some_and(|t_ms| t_ms < until_ms) {
                     "kept sending its old token"
@@ -59,7 +128,16 @@ fn invariant(life: &Life, found: &mut Findings) {
                     counted(count, "request")
                 );
                 found.violate(Code::AppLockedOut, what, [token.entry, first.entry]);
-            } else if process.exit.as_ref().is_some_and(|exit| exit.is_restarted) {
+            } else if let Some(exit) = failed_exit(process).or(hidden_failure)
+                && login_ms.is_none()
+                && !(life.is_job && token.end == End::RevokedByFault)
+            {
+                let what = format!(
+                    "ended with {} instead of logging in again, when the server rejected its token, which {how}",
+                    exit.how
+                );
+                found.violate(Code::AppLockedOut, what, [token.entry, first.entry, exit.entry]);
+            } else if process.exit.is_some() {
                 found.tested += 1;
             } else if login_ms.is_none() {
                 found.undecided =
@@ -68,7 +146,8 @@ fn invariant(life: &Life, found: &mut Findings) {
                 && life.chance_ms(first.sent_ms..until_ms) > REACTS_WITHIN_MS
             {
                 found.undecided = Some(format!(
-                    "replaced its revoked token only {length} after the first rejection. If it waits for the end of the TTL, a longer `token_ttl` makes it fail"
+                    "replaced its revoked token only {length} after the first rejection. If it waits for the \
+                     end of the TTL, a longer `token_ttl` makes it fail"
                 ));
             }
         }

@@ -2,8 +2,9 @@
 
 pub use super::has_data;
 
-use super::life::{Life, RESOLUTION_MS, Requests};
-use super::{Checked, Findings, judge};
+use super::life::{ExitKind, Life, OUTLASTED, RESOLUTION_MS, Requests};
+use super::usage::Usage;
+use super::{Checked, Findings, Invariant, jobs};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -13,11 +14,21 @@ use vaultquake_model::{RecordedRequest, ViolationCode as Code, counted};
 const REGULAR: (usize, f64) = (3, 5_000.0);
 const HANG_MS: f64 = 5_000.0;
 
+pub(super) const INVARIANT: Invariant = Invariant {
+    judge,
+    why_irrelevant: |_| None,
+    why_untested: |_| "no request or health check followed an outage; raise `recovery.hold`",
+};
+
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "no request or health check followed an outage; raise `recovery.hold`", invariant)
+    INVARIANT.check(facts)
 }
 
-fn invariant(life: &Life, found: &mut Findings) {
+fn judge(life: &Life, found: &mut Findings) {
+    if life.has_lost_given_token() {
+        found.undecided = Some(OUTLASTED.into());
+        return;
+    }
     let with_valid_token = life.requests.iter().filter(|it| life.ended_token(it).is_none());
     if let Some(missing) = RecordedRequest::missing(with_valid_token.map(|it| it.request)) {
         found.undecided = Some(format!("lacks something, because {missing}"));
@@ -25,11 +36,21 @@ fn invariant(life: &Life, found: &mut Findings) {
             return;
         }
     }
+    if life.is_job {
+        return jobs::judge_runs(life, found);
+    }
     let exits = || life.processes.iter().flat_map(|process| &process.exit);
-    for exit in exits().filter(|exit| !exit.is_restarted) {
+    for exit in exits().filter(|exit| exit.kind == ExitKind::Final) {
         let t_ms = exit.entry.t_ms;
-        let what =
-            format!("ended with {} at {}{}", exit.how, seconds(t_ms), life.fault_phrase("after", t_ms));
+        let what = format!(
+            "ended with {} at {}{}",
+            exit.how,
+            seconds(t_ms),
+            life.fault_phrase("after", t_ms - RESOLUTION_MS)
+        );
+        let may_be_job =
+            exit.how == "exit code 0" && life.health.is_empty() && life.has_ended_before_any_outage();
+        let what = if may_be_job { format!("{what}. If it is a job, add --app-kind job") } else { what };
         found.violate(Code::AppExited, what, [exit.entry]);
     }
     if !found.violations.is_empty() {
@@ -59,24 +80,29 @@ fn invariant(life: &Life, found: &mut Findings) {
             found.undecided = Some("failed its health check when the run ended".into());
         }
     }
-    for process in &life.processes {
-        judge_regular_requests(life, &process.ms, found);
+    let usage = Usage::of(life);
+    if !usage.rereads_after_logins {
+        for process in &life.processes {
+            judge_regular_requests(life, &process.ms, found);
+        }
     }
     let works_after = |t_ms: f64| {
         t_ms < life.end_ms() && !life.health.is_empty()
             || life.requests_in(&(t_ms - RESOLUTION_MS..life.end_ms())).any(|it| it.request.is_served())
     };
-    if works_after(life.outages_in(0.0..life.end_ms()).last().map_or(0.0, |outage| outage.end)) {
+    if usage.is_only_at_start()
+        || works_after(life.outages_in(0.0..life.end_ms()).last().map_or(0.0, |outage| outage.end))
+    {
         found.tested = life.outages.len().max(1) as u64;
     }
 }
 
-/// Other laws judge the requests for tokens and leases.
+/// Other invariants judge the requests for tokens and leases.
 fn judge_regular_requests(life: &Life, ms: &Range<f64>, found: &mut Findings) {
     let sources = life.sources(ms);
     let mut by_mount = BTreeMap::<_, Vec<&Requests>>::new();
     for sent in life.requests_in(ms).filter(|it| it.request.is_served()) {
-        if let Some(mount) = sent.mount()
+        if let Some(mount) = sent.request.mount()
             && !sources.contains_key(&*sent.request.path)
         {
             by_mount.entry(mount).or_default().push(sent);

@@ -2,8 +2,8 @@
 
 pub use super::has_data;
 
-use super::life::Life;
-use super::{Checked, Findings, judge};
+use super::life::{ExitKind, Life, OUTLASTED, Requests};
+use super::{Checked, Findings, Invariant};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -12,8 +12,14 @@ use vaultquake_model::ViolationCode as Code;
 /// What an application reads so soon after its first success belongs to its start.
 const START_MS: f64 = 3_000.0;
 
+pub(super) const INVARIANT: Invariant = Invariant {
+    judge,
+    why_irrelevant: |life| life.is_job.then(|| "is a job, whose runs `app-recovers` judges".into()),
+    why_untested: |_| "it was not started during an outage; add `aim: start` to a fault",
+};
+
 pub fn check(facts: &Facts) -> Checked {
-    judge(facts, "it was not started during an outage; add `aim: start` to a fault", invariant)
+    INVARIANT.check(facts)
 }
 
 /// How long its first start took.
@@ -27,10 +33,14 @@ fn works_from_ms(life: &Life, ms: &Range<f64>) -> Result<f64, String> {
     let served = |ms: &Range<f64>| life.requests_in(ms).filter(|it| it.request.is_served());
     let mut t_ms = served(ms).next().ok_or("been served")?.sent_ms;
     let first_ms = served(&life.processes[0].ms).next().map_or(0.0, |it| it.sent_ms);
-    let reads = served(&(first_ms..first_ms + START_MS)).filter(|it| it.request.method == "GET");
-    for mount in reads.filter_map(|it| it.mount()).collect::<BTreeSet<_>>() {
+    let is_read = |sent: &&Requests| sent.request.method == "GET" || life.maintains_any(sent.request);
+    let reads = served(&(first_ms..first_ms + START_MS)).filter(is_read);
+    for mount in reads.filter_map(|it| it.request.mount()).collect::<BTreeSet<_>>() {
         t_ms = t_ms.max(
-            served(ms).find(|it| it.mount() == Some(mount)).ok_or(format!("read from {mount}/"))?.sent_ms,
+            served(ms)
+                .find(|it| it.request.mount() == Some(mount))
+                .ok_or(format!("read from {mount}/"))?
+                .sent_ms,
         );
     }
     if !life.health.is_empty() {
@@ -40,15 +50,21 @@ fn works_from_ms(life: &Life, ms: &Range<f64>) -> Result<f64, String> {
     Ok(t_ms)
 }
 
-fn invariant(life: &Life, found: &mut Findings) {
+/// For an application that did not work after this start: what it lacks is not its health.
+fn is_healthy_without_secrets(life: &Life, start_ms: f64) -> bool {
+    life.health.last().is_some_and(|(entry, passes)| *passes && entry.t_ms > start_ms)
+}
+
+fn judge(life: &Life, found: &mut Findings) {
+    if life.has_lost_given_token() {
+        found.undecided = Some(OUTLASTED.into());
+        return;
+    }
     for process in life.processes.iter().filter(|process| process.during_fault) {
         let start_ms = process.ms.start;
         let works = works_from_ms(life, &(start_ms..life.end_ms()));
         let until_ms = *works.as_ref().unwrap_or(&life.end_ms());
-        let has_ended = life
-            .processes
-            .last()
-            .is_some_and(|last| last.exit.as_ref().is_some_and(|exit| !exit.is_restarted));
+        let has_ended = life.processes.last().is_some_and(|last| last.exit_of(ExitKind::Final).is_some());
         let is_late = life.chance_ms(start_ms..until_ms) > life.within_ms() + startup_ms(life)
             || has_ended && works.is_err();
         let did = works.as_ref().map_or_else(|what| format!("had not {what}"), |_| "worked".into());
@@ -64,6 +80,12 @@ fn invariant(life: &Life, found: &mut Findings) {
                 || start_ms + 2.0 * startup_ms(life) < outage.end
         });
         match works {
+            Err(_) if is_late && is_healthy_without_secrets(life, start_ms) => {
+                let what = format!(
+                    "{what}. It runs and reports healthy without its secret; let it fail at its start, or try again"
+                );
+                found.violate(Code::AppNotStarted, what, [process.started])
+            }
             _ if is_late => found.violate(Code::AppNotStarted, what, [process.started]),
             Err(_) => found.undecided = Some(format!("{what}, when the run ended; raise `recovery.hold`")),
             Ok(_) if !has_met_outage => {

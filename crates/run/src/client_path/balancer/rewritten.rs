@@ -2,10 +2,10 @@
 
 use super::nginx::Build;
 use super::running::Running;
-use crate::action::Redactor;
 use crate::client_path::process::{Process, command_of};
 use crate::client_path::setting::{ClientEnvironment, Trust};
 use crate::haproxy::{Checks, RuntimeApi};
+use crate::redact::Redactor;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, DefaultHeaders, Endpoint};
 use vaultquake_cluster::backend::Node;

@@ -16,11 +16,11 @@ mod secrets;
 pub(super) use secrets::{limit_leases, provide_secrets};
 
 use super::process::{Process, Starter};
-use super::recorder::Recorder;
+use super::recorder::{Recorder, RecorderOptions};
 use super::role::{create_login, nodes_with_token, role_options, secret_name};
 use super::setting::{ClientEnvironment, Trust};
 use super::watch::{DELIVERS_WITHIN, Delivery, LOOK_EVERY, Subject, Watch};
-use crate::action::Redactor;
+use crate::redact::Redactor;
 use crate::site::Site;
 use file::{ClientFile, text};
 use links::Links;
@@ -116,7 +116,8 @@ impl Start<'_> {
 
         let mut links = Links { site, host, relays: Vec::new() };
         if setting.scenario.records(client) {
-            *recorder = Some(Recorder::start(&client.id, route, setting, trust, Some(host)).await?);
+            let options = RecorderOptions { host: Some(host), ..RecorderOptions::default() };
+            *recorder = Some(Recorder::start(&client.id, route, setting, trust, options).await?);
             host.files.write(RECORDER_CA, std::fs::read_to_string(&trust.ca_file)?)?;
             file.differences
                 .push(FileDifference::minor("VAULT_ADDR led it to the recorder.", "its address and its CA"));

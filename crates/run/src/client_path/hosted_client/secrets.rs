@@ -11,7 +11,7 @@ use vaultquake_cluster::bootstrap::add_database_role;
 use vaultquake_configcheck::agent::SecretRequest;
 use vaultquake_input::client_path::parse_secrets;
 use vaultquake_model::error::Result;
-use vaultquake_model::{ClientSetup, ConfigFile, FileDifference, RunningClient, bail};
+use vaultquake_model::{Application, ClientSetup, FileDifference, RealTtls, RunningClient, Span, bail};
 
 /// It is also a number, JSON and Base64.
 const VALUE: &str = "1234";
@@ -36,7 +36,10 @@ impl Target {
             ("/data/", "kv-v2"),
             ("/metadata/", "kv-v2"),
             ("/issue/", "pki"),
+            ("/sign/", "pki"),
             ("/cert/ca", "pki"),
+            ("/encrypt/", "transit"),
+            ("/decrypt/", "transit"),
             ("/creds/", "dynamic"),
         ];
         let marked = marks.into_iter().find_map(|(mark, engine)| Some((path.split_once(mark)?.0, engine)));
@@ -66,6 +69,7 @@ impl Target {
     async fn enable(&self, operator: &Client) -> Result<bool> {
         let wanted = match &*self.engine {
             "pki" => json!({ "type": "pki", "config": { "max_lease_ttl": "175200h" } }),
+            "transit" => json!({ "type": "transit" }),
             "kv-v2" => json!({ "type": "kv", "options": { "version": "2" } }),
             _ => json!({ "type": "kv", "options": { "version": "1" } }),
         };
@@ -80,20 +84,35 @@ impl Target {
         Ok(there.is_null())
     }
 
-    async fn create_pki(&self, operator: &Client, setup: &ClientSetup) -> Result<()> {
+    /// `lifetime` has further options of its role.
+    async fn create_pki(&self, operator: &Client, setup: &ClientSetup, lifetime: &Value) -> Result<()> {
         if self.enable(operator).await? {
             let root = json!({ "common_name": "stand-in", "key_type": "ec", "ttl": "175200h" });
             operator.post(&format!("{}/root/generate/internal", self.mount), root).await?;
         }
-        let Some((mount, role)) = self.request.pki_role() else { return Ok(()) };
+        let signing_role = self.path.rsplit_once("/sign/");
+        let Some((mount, role)) = self.request.pki_role().or(signing_role) else { return Ok(()) };
         let folder = format!("{mount}/roles/");
         let mut options = match setup.pki_roles.get(&format!("{folder}{role}")) {
             Some(options) if !options.is_empty() => json!(options),
             None if setup.pki_roles.keys().any(|path| path.starts_with(&folder)) => return Ok(()),
             _ => json!({ "allow_any_name": true, "enforce_hostnames": false, "allowed_uri_sans": "*" }),
         };
-        options["key_type"] = "ec".into();
+        // The application chooses the key of a request that it has signed.
+        options["key_type"] = if signing_role.is_some() { "any" } else { "ec" }.into();
+        for (key, value) in lifetime.as_object().into_iter().flatten() {
+            options[key] = value.clone();
+        }
         Ok(operator.post(&format!("{folder}{role}"), options).await.map(drop)?)
+    }
+
+    /// The key is the last part of the path.
+    async fn create_key(&self, operator: &Client) -> Result<()> {
+        self.enable(operator).await?;
+        let name = self.path.rsplit('/').next().unwrap_or_default();
+        let key_type = if self.path.contains("/sign/") { "ecdsa-p256" } else { "aes256-gcm96" };
+        operator.post(&format!("{}/keys/{name}", self.mount), json!({ "type": key_type })).await?;
+        Ok(())
     }
 
     /// Returns whether the path gives real credentials now. PostgreSQL stands in for whatever the engine
@@ -108,8 +127,7 @@ impl Target {
         if operator.get("sys/mounts").await?.body["data"][format!("{}/", self.mount)].is_null() {
             operator.post(&format!("sys/mounts/{}", self.mount), json!({ "type": "database" })).await?;
         }
-        let ttls = [setting.scenario.lease_ttl, setting.scenario.deployment.client_path.lease_max_ttl];
-        add_database_role(operator, database, &self.mount, role, ttls).await?;
+        add_database_role(operator, database, &self.mount, role, lease_ttls(setting)).await?;
         Ok(true)
     }
 
@@ -133,6 +151,25 @@ impl Target {
     }
 }
 
+/// The TTL and the maximum TTL.
+fn lease_ttls(setting: &ClientEnvironment) -> [Option<Span>; 2] {
+    [setting.scenario.lease_ttl, setting.scenario.deployment.client_path.lease_max_ttl]
+}
+
+/// An application's certificates live as long as the leases of the run. The server dates a certificate back
+/// by 30 s, and that shrinks in proportion, because applications count it into the lifetime.
+fn certificate_lifetime(application: &Application, setting: &ClientEnvironment) -> Value {
+    const BACKDATED_S: u64 = 30;
+    let [Some(ttl), max_ttl] = lease_ttls(setting) else { return Value::Null };
+    let real_ttl = application.real_ttls.certificate.unwrap_or(RealTtls::ASSUMED_CERTIFICATE);
+    let backdated_s = BACKDATED_S * ttl.0.as_secs() / real_ttl.0.as_secs().max(1);
+    json!({
+        "ttl": ttl.0.as_secs(),
+        "max_ttl": max_ttl.unwrap_or(ttl).0.as_secs(),
+        "not_before_duration": backdated_s.max(1),
+    })
+}
+
 pub fn allow(path: &str) -> String {
     format!("path {} {{ capabilities = [\"create\", \"read\", \"update\", \"list\"] }}\n", json!(path))
 }
@@ -154,7 +191,7 @@ pub async fn limit_leases(setting: &ClientEnvironment<'_>) -> Result<()> {
 
 /// Creates what an application's file lists, and returns the rules of its policy.
 pub async fn provide_secrets(
-    file: Option<&ConfigFile>,
+    application: &Application,
     setting: &ClientEnvironment<'_>,
     operator: &Client,
 ) -> Result<String> {
@@ -163,13 +200,23 @@ pub async fn provide_secrets(
         .into_iter()
         .collect();
     let engine = if setting.keys.keeps_versions() { "kv-v2" } else { "kv-v1" };
-    let mounts = BTreeMap::from([(setting.keys.mount().to_owned(), engine.to_owned())]);
-    for (path, fields) in file
+    let mounts = [(setting.keys.mount(), engine), ("transit", "transit")];
+    let mounts = BTreeMap::from(mounts.map(|(mount, engine)| (mount.to_owned(), engine.to_owned())));
+    let secrets = application
+        .secrets
+        .as_ref()
         .map(|file| parse_secrets(&file.text))
         .transpose()
         .map_err(|error| error.reason)?
-        .unwrap_or_default()
-    {
+        .unwrap_or_default();
+    for path in secrets.keys().filter(|path| secrets[*path].is_some() && path.contains("/sign/")) {
+        if secrets.get(&path.replace("/sign/", "/issue/")).is_some_and(Option::is_some) {
+            bail!(
+                "the role of {path} can sign any key or issue one, but not both; remove one of its two paths"
+            );
+        }
+    }
+    for (path, fields) in secrets {
         rules += &allow(&path);
         let request =
             SecretRequest { function: "secret".into(), path, arguments: Vec::new(), fields: Vec::new() };
@@ -177,7 +224,16 @@ pub async fn provide_secrets(
         rules += &target.rules();
         match (fields, &*target.engine) {
             (None, _) => {}
-            (_, "pki") => target.create_pki(operator, &ClientSetup::default()).await?,
+            (_, "pki") => {
+                target
+                    .create_pki(
+                        operator,
+                        &ClientSetup::default(),
+                        &certificate_lifetime(application, setting),
+                    )
+                    .await?
+            }
+            (_, "transit") => target.create_key(operator).await?,
             _ if target.create_role(operator, setting).await? => {}
             (_, "dynamic") => bail!(
                 "{} needs `lease_ttl` and a blueprint with a database, as the scenario `applications` has",
@@ -209,7 +265,7 @@ pub async fn create(
             && target.request.fields.iter().all(|field| matches!(&**field, "username" | "password"))
             && target.create_role(operator, setting).await?;
         if engine == "pki" {
-            target.create_pki(operator, setup).await?;
+            target.create_pki(operator, setup, &Value::Null).await?;
         } else if !has_leases {
             target.create_secret(operator, fields.clone()).await?;
         }

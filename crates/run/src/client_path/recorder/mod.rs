@@ -10,13 +10,17 @@
 mod relay;
 #[cfg(test)]
 mod tests;
+mod tls;
+
+pub(super) use tls::CertificateStandIn;
 
 use super::setting::{ClientEnvironment, Trust};
-use crate::ledger::{self, Ledger};
+use crate::ledger::{self, Ledger, ProvidedLogins};
 use relay::{Port, Upstream};
 use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
+use tls::RelayTls;
 use tokio::task::JoinSet;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Node;
@@ -36,15 +40,24 @@ pub(super) struct Recorder {
     _ports: Vec<ReservedPort>,
 }
 
+/// What only some recorders need.
+#[derive(Default)]
+pub(super) struct RecorderOptions<'o> {
+    /// It listens on the loopback of this host, or else on that of this machine.
+    pub host: Option<&'o Arc<Host>>,
+    pub logins: ProvidedLogins,
+    pub certificates: Option<CertificateStandIn>,
+}
+
 impl Recorder {
-    /// It listens on the loopback of `host`, or on that of this machine.
     pub async fn start(
         id: &str,
         route: &Node,
         setting: &ClientEnvironment<'_>,
         trust: &Trust,
-        host: Option<&Arc<Host>>,
+        options: RecorderOptions<'_>,
     ) -> Result<Self> {
+        let RecorderOptions { host, logins, certificates } = options;
         let node_index = setting.nodes.iter().position(|node| node.endpoint.url == route.endpoint.url);
         let targets: Vec<_> = setting.nodes.iter().chain(node_index.is_none().then_some(route)).collect();
         let ports = ports::reserve(targets.len())?;
@@ -71,11 +84,16 @@ impl Recorder {
             );
         }
 
-        let ledger = Arc::new(Ledger::new(id, setting.journal));
+        let ledger = Arc::new(Ledger::new(id, setting.journal, logins));
         let mut tasks = JoinSet::new();
         for (index, node) in targets.iter().enumerate() {
-            let upstream =
-                Upstream::new(&node.endpoint, Some(trust.acceptor()?), redirects.clone(), ledger.clone())?;
+            let tls = RelayTls::new(&node.endpoint, trust, certificates.as_ref())?;
+            let upstream = Upstream {
+                endpoint: node.endpoint.clone(),
+                tls,
+                redirects: redirects.clone(),
+                ledger: ledger.clone(),
+            };
             let port = Port {
                 address: ports[index].addr(),
                 host: host.cloned(),

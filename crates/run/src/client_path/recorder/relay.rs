@@ -1,6 +1,7 @@
 //! Passes the connections of one port on to one server, with their failures.
 
-use crate::ledger::Ledger;
+use super::tls::RelayTls;
+use crate::ledger::{ClientIdentity, Ledger};
 use bytes::Bytes;
 use http_body_util::{BodyExt, Either, Full};
 use hyper::body::Incoming;
@@ -16,8 +17,7 @@ use tokio::io::AsyncReadExt;
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::Mutex;
 use tokio::task::JoinSet;
-use tokio_rustls::{TlsAcceptor, TlsConnector};
-use vaultquake_client::{Endpoint, TlsVersions};
+use vaultquake_client::Endpoint;
 use vaultquake_cluster::hosts::{Host, Stream};
 use vaultquake_model::error::Result;
 use vaultquake_model::{ApplicationEvent, Event};
@@ -78,30 +78,23 @@ impl Port {
 }
 
 pub struct Upstream {
-    endpoint: Endpoint,
-    tls: Option<(TlsConnector, TlsAcceptor)>,
+    pub endpoint: Endpoint,
+    pub tls: Option<RelayTls>,
     /// Each address of a server, with that of its port here.
-    redirects: Vec<(String, String)>,
-    ledger: Arc<Ledger>,
+    pub redirects: Vec<(String, String)>,
+    pub ledger: Arc<Ledger>,
 }
 
 impl Upstream {
-    pub fn new(
-        endpoint: &Endpoint,
-        acceptor: Option<TlsAcceptor>,
-        redirects: Vec<(String, String)>,
-        ledger: Arc<Ledger>,
-    ) -> Result<Self> {
-        let config = endpoint.tls.as_ref().map(|tls| tls.client_config(TlsVersions::All)).transpose()?;
-        let tls = config.map(|config| Arc::new(config).into()).zip(acceptor);
-        Ok(Self { endpoint: endpoint.clone(), tls, redirects, ledger })
+    async fn connect(&self) -> io::Result<Box<dyn Stream>> {
+        self.connect_as(ClientIdentity::None).await
     }
 
-    async fn connect(&self) -> io::Result<Box<dyn Stream>> {
+    async fn connect_as(&self, identity: ClientIdentity) -> io::Result<Box<dyn Stream>> {
         let stream = self.endpoint.connect().await?;
         stream.set_nodelay(true)?;
         Ok(match self.tls.as_ref().zip(self.endpoint.server_name()) {
-            Some(((connector, _), name)) => Box::new(connector.connect(name, stream).await?),
+            Some((tls, name)) => Box::new(tls.connector(identity).connect(name, stream).await?),
             None => Box::new(stream),
         })
     }
@@ -130,17 +123,24 @@ impl Upstream {
     }
 
     async fn relay_requests(&self, accepted: TcpStream) -> Result<(), Failure> {
-        let to_server = self.connect().await.inspect_err(|_| self.ledger.note_failed_connection())?;
-        let accepted: Box<dyn Stream> = match &self.tls {
-            Some((_, acceptor)) => Box::new(acceptor.accept(accepted).await?),
-            None => Box::new(accepted),
+        let mut to_server = self.connect().await.inspect_err(|_| self.ledger.note_failed_connection())?;
+        let (accepted, identity): (Box<dyn Stream>, _) = match &self.tls {
+            Some(tls) => {
+                let (stream, identity) = tls.accept(accepted).await?;
+                (Box::new(stream), identity)
+            }
+            None => (Box::new(accepted), ClientIdentity::None),
         };
+        if identity == ClientIdentity::Trusted {
+            to_server =
+                self.connect_as(identity).await.inspect_err(|_| self.ledger.note_failed_connection())?;
+        }
         let (sender, connection) = client::conn::http1::Builder::new()
             .preserve_header_case(true)
             .handshake(TokioIo::new(to_server))
             .await?;
         let sender = Mutex::new(sender);
-        let service = service_fn(|request| self.forward(request, &sender));
+        let service = service_fn(|request| self.forward(request, identity, &sender));
         let serving = server::conn::http1::Builder::new()
             .preserve_header_case(true)
             .serve_connection(TokioIo::new(accepted), service);
@@ -156,11 +156,13 @@ impl Upstream {
     async fn forward(
         &self,
         request: Request<Incoming>,
+        identity: ClientIdentity,
         sender: &Sender,
     ) -> hyper::Result<Response<Either<Full<Bytes>, Incoming>>> {
         let (mut head, body) = request.into_parts();
         let body = body.collect().await?.to_bytes();
         let exchange = self.ledger.begin(head.method.as_str(), head.uri.path(), token(&head.headers), &body);
+        let exchange = exchange.with_identity(identity);
         exchange.wait_for_aimed_fault().await;
         head.headers.remove(ACCEPT_ENCODING);
         if let Some(host) = self.endpoint.url.split("://").nth(1).and_then(|host| host.parse().ok()) {

@@ -7,12 +7,13 @@ use std::time::Instant;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use vaultquake_client::Endpoint;
+use vaultquake_model::HeldKind;
 use vaultquake_model::record::Journal;
 
 fn ledger() -> (tempfile::TempDir, Arc<Ledger>) {
     let folder = tempfile::tempdir().unwrap();
     let journal = Journal::create(&folder.path().join("journal"), Instant::now()).unwrap();
-    (folder, Ledger::new("shop", &journal).into())
+    (folder, Ledger::new("shop", &journal, ProvidedLogins::default()).into())
 }
 
 async fn misbehave(listener: TcpListener) {
@@ -55,9 +56,9 @@ async fn every_failure_reaches_the_application() {
     let address = ports[1].addr();
     let server = tokio::spawn(misbehave(TcpListener::bind(node).await.unwrap()));
     let endpoint = Endpoint::new(&format!("http://{node}"), None).unwrap();
-    let upstream =
-        Upstream::new(&endpoint, None, vec![("http://leader".into(), "http://own".into())], ledger);
-    tokio::spawn(Port { address, host: None, follows_node: true }.serve(upstream.unwrap()).unwrap());
+    let redirects = vec![("http://leader".into(), "http://own".into())];
+    let upstream = Upstream { endpoint, tls: None, redirects, ledger };
+    tokio::spawn(Port { address, host: None, follows_node: true }.serve(upstream).unwrap());
     let becomes = |expected: Result<String, ErrorKind>| {
         tokio::time::timeout(Duration::from_secs(30), async move {
             while get(address, "/close").await != expected {}
@@ -98,4 +99,16 @@ fn credentials_are_followed_wherever_they_are_sent_and_never_written() {
     drop(ledger);
     let journal = std::fs::read_to_string(folder.path().join("journal")).unwrap();
     assert!(journal.contains("auth/token/revoke") && !journal.contains("HIDDEN"), "{journal}");
+}
+
+#[test]
+fn a_certificate_is_followed_but_not_a_stored_copy_of_one() {
+    let (_folder, ledger) = ledger();
+    let expiration = jiff::Timestamp::now().as_second() + 60;
+    let data = json!({ "certificate": "PEM", "serial_number": "1a:2b", "expiration": expiration });
+    let response = json!({ "lease_id": "", "data": data }).to_string();
+    ledger.begin("GET", "/v1/kv/tls", "", &[]).end(200, response.as_bytes());
+    assert_eq!(ledger.time_left(HeldKind::Certificate), None);
+    ledger.begin("PUT", "/v1/pki/sign/web", "", &[]).end(200, response.as_bytes());
+    assert!(ledger.time_left(HeldKind::Certificate).is_some());
 }

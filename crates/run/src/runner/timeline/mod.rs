@@ -18,7 +18,7 @@ use vaultquake_cluster::machine::poll_for;
 use vaultquake_load::{FailoverProbe, LoadEngine};
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Aim, Event, FaultKind, LinkFault, NodeId, Role, Span, Step, Target, UpgradeSide, When,
+    Event, FaultKind, LeftOutFault, LinkFault, NodeId, Role, Span, Step, Target, UpgradeSide, When,
 };
 
 pub struct Timeline {
@@ -74,11 +74,12 @@ impl Timeline {
         let began = tokio::time::Instant::now();
         let mut running = Vec::new();
         for occurrence in occurrences(steps, seed) {
-            let until_due =
-                move || (began + occurrence.at).saturating_duration_since(tokio::time::Instant::now());
+            let due = began + occurrence.at;
+            let mut delay = due.saturating_duration_since(tokio::time::Instant::now());
             if !occurrence.step.when.is_due() {
                 self.join(&mut running).await;
-                if !self.stop.wait(until_due()).await {
+                let until_due = due.saturating_duration_since(tokio::time::Instant::now());
+                if self.stop.race(self.recorded.wait_unless_idle(until_due)).await.is_none() {
                     break;
                 }
                 if let Err(error) = self.ready(occurrence.step.when).await {
@@ -86,11 +87,14 @@ impl Timeline {
                     self.skip(&occurrence.id, &occurrence.step, error.into());
                     break;
                 }
-                self.stop.wait(occurrence.step.rest.unwrap_or_default().0).await;
+                self.stop
+                    .race(self.recorded.wait_unless_idle(occurrence.step.rest.unwrap_or_default().0))
+                    .await;
+                delay = Duration::ZERO;
             }
             let timeline = self.clone();
             running.push(tokio::spawn(async move {
-                if timeline.stop.wait(until_due()).await {
+                if timeline.stop.wait(delay).await {
                     timeline.perform(occurrence).await;
                 }
             }));
@@ -179,6 +183,9 @@ impl Timeline {
 
     async fn perform(self: &Arc<Self>, occurrence: Occurrence) {
         let Occurrence { id, step, seed, .. } = occurrence;
+        if self.recorded.is_unaffected_by(&step) {
+            return self.leave_out(id, &step);
+        }
         let mut rng = ChaCha12Rng::seed_from_u64(seed);
         if step.fault.is_of_credentials() {
             self.wait_for_leader().await;
@@ -285,12 +292,10 @@ impl Timeline {
             self.haproxy.clone(),
             self.recorded.targets(),
         );
-        let held_request = match step.aim {
-            Some(aim) => tokio::select! {
-                held = self.recorded.wait_for(aim) => held,
-                () = self.stop.asked() => return true,
-            },
-            None => None,
+        let held_request = tokio::select! {
+            biased;
+            held = self.recorded.wait_for(step) => held,
+            () = self.stop.asked() => return true,
         };
         self.request(id, step, nodes.clone());
         let _starting_pods = if step.fault.is_non_disruptive() { None } else { Some(self.pods.during(id)) };
@@ -302,9 +307,7 @@ impl Timeline {
         let may_break_off = step.fault.is_of_credentials() || step.fault.is_of_members();
         let hit = self.inject(fault.as_ref(), id, &nodes, may_break_off).await;
         drop(held_request);
-        if step.aim == Some(Aim::Start) {
-            self.recorded.start_during_fault();
-        }
+        self.recorded.start_during_fault(step);
         if hit.is_empty() && !nodes.is_empty() {
             return true;
         }
@@ -478,6 +481,15 @@ impl Timeline {
     fn skip(&self, id: &str, step: &Step, reason: String) {
         self.request(id, step, Vec::new());
         self.not_applied(id, reason);
+    }
+
+    fn leave_out(&self, id: String, step: &Step) {
+        self.note_routine(&format!(
+            "{id} is left out: {} {} cannot affect the application",
+            step.fault, step.target
+        ));
+        let fault = LeftOutFault { fault: id, kind: step.fault, target: step.target.clone() };
+        self.faults.journal.write(Event::FaultLeftOut(fault.into()));
     }
 
     fn failed(&self, id: &str) {

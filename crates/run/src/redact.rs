@@ -10,6 +10,7 @@ const REPLACEMENT: &str = "(secret)";
 /// The longest text that is kept of one line.
 const CHARACTERS_MAX: usize = 300;
 
+#[derive(Default)]
 pub struct Redactor {
     secrets: Vec<String>,
 }

@@ -1,6 +1,10 @@
 //! The programs between applications and the cluster: load balancers, and clients that run for the whole
 //! scenario.
 
+mod application;
+
+pub use application::*;
+
 use crate::{Program, Route, Span};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -154,33 +158,6 @@ pub struct RunningClient {
     pub in_pod: bool,
     #[serde(default, skip_serializing_if = "ClientSetup::is_empty")]
     pub setup: ClientSetup,
-}
-
-/// A program of the user that runs unchanged, while its requests are recorded.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Application {
-    pub id: String,
-    /// Its arguments are removed before it is stored.
-    pub program: Program,
-    pub route: Route,
-    pub approle: ClientRole,
-    /// Its health check: a URL, or a line for the shell.
-    #[serde(default, skip_serializing_if = "crate::is_unstored")]
-    pub probe: Option<String>,
-    /// The paths that it may use, each with its fields.
-    pub secrets: Option<ConfigFile>,
-    /// Whether a supervisor starts it again.
-    pub restart: bool,
-    /// Only time in which its route serves counts.
-    pub recovers_within: Span,
-}
-
-impl Application {
-    pub const RECOVERS_WITHIN: Span = Span::from_secs(20);
-
-    pub fn is_probed_by_url(&self) -> bool {
-        self.probe.as_ref().is_some_and(|probe| probe.starts_with("http://") || probe.starts_with("https://"))
-    }
 }
 
 /// What a client's file meets in production, as far as the user's other files show it.

@@ -1,0 +1,273 @@
+//! Follows the tokens, leases and certificates in an application's requests. Only their numbers leave memory.
+
+mod activity;
+mod exchange;
+mod refusal;
+
+pub use refusal::{ClientIdentity, ProvidedLogins};
+
+use activity::Activity;
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::sync::{Mutex, MutexGuard};
+use std::time::Duration;
+use tokio::sync::{mpsc, oneshot};
+use vaultquake_model::record::Journal;
+use vaultquake_model::{ApplicationEvent, Event, HeldKind, IssuedCredential, RecordedRequest, Refusal, Span};
+
+pub const RENEW_SELF: &str = "auth/token/renew-self";
+
+/// Gets a sender for the request that a fault is aimed at. Dropping that lets the request go on.
+pub type Trap = mpsc::UnboundedSender<oneshot::Sender<()>>;
+
+/// The request that a fault is aimed at.
+#[derive(Clone, Copy, PartialEq)]
+pub enum AimedRequest {
+    /// One that renews or replaces a credential of this kind.
+    Upkeep(HeldKind),
+    /// Any request to a secrets engine.
+    Secret,
+}
+
+pub struct Ledger {
+    pub id: String,
+    pub journal: Journal,
+    logins: ProvidedLogins,
+    state: Mutex<LedgerState>,
+}
+
+#[derive(Default)]
+struct LedgerState {
+    /// By the token or the id of the lease.
+    numbers: HashMap<String, u32>,
+    credentials: Vec<Held>,
+    /// For each source, the last credential that the running process got.
+    newest: BTreeMap<String, u32>,
+    /// VAULT_TOKEN with its TTL, until the application sends it.
+    unused: Option<(String, u32)>,
+    /// Equal requests are written together, so that a storm of them does not fill the journal.
+    unwritten: BTreeMap<RecordedRequest, (u32, f64)>,
+    /// The first few, for the error of a start.
+    rejected: BTreeSet<RecordedRequest>,
+    /// Those of the running process.
+    refusals: BTreeSet<Refusal>,
+    activity: Activity,
+    /// Whether it keeps its tokens, and so logs in only when one ends.
+    has_renewed_token: bool,
+    is_probed: bool,
+    route_serves: Option<bool>,
+    trap: Option<(AimedRequest, Trap)>,
+}
+
+struct Held {
+    issued: IssuedCredential,
+    issued_ms: f64,
+    expires_ms: f64,
+    /// Whether a token was renewed, got a credential, or served more than the requests right after its login.
+    is_kept: bool,
+    /// Whether the application's last word on it was a renewal that failed.
+    is_uncertain: bool,
+    is_revoked: bool,
+}
+
+impl Ledger {
+    pub fn new(id: &str, journal: &Journal, logins: ProvidedLogins) -> Self {
+        Self { id: id.to_owned(), journal: journal.clone(), logins, state: Mutex::default() }
+    }
+
+    fn state(&self) -> MutexGuard<'_, LedgerState> {
+        self.state.lock().unwrap()
+    }
+
+    pub fn record(&self, seen: ApplicationEvent) {
+        self.record_at(self.journal.now_ms(), seen);
+    }
+
+    fn record_at(&self, t_ms: f64, seen: ApplicationEvent) {
+        self.journal.write_at(t_ms, Event::Application { application: self.id.clone(), seen: seen.into() });
+    }
+
+    pub fn note_start(&self, during_fault: bool) {
+        let mut state = self.state();
+        state.activity.note_start();
+        state.newest.clear();
+        state.refusals.clear();
+        self.record(ApplicationEvent::Started { during_fault });
+    }
+
+    pub fn note_route(&self, serves: bool, sent_ms: f64) {
+        if self.state().route_serves.replace(serves) != Some(serves) {
+            self.record_at(
+                if serves { self.journal.now_ms() } else { sent_ms },
+                ApplicationEvent::Route { serves },
+            );
+        }
+    }
+
+    /// Says whether its health check is waiting for it.
+    pub fn note_probe(&self, is_probed: bool) {
+        self.state().is_probed = is_probed;
+    }
+
+    pub fn note_failed_connection(&self) {
+        drop(self.begin("", "", "", &[]));
+    }
+
+    pub fn note_revocation(&self, credential: u32) {
+        self.state().credentials[credential as usize].is_uncertain = true;
+        self.record(ApplicationEvent::Revoked { credential, by_fault: true });
+    }
+
+    pub fn give_token(&self, token: &str, ttl: Duration) {
+        self.state().unused = Some((token.to_owned(), ttl.as_secs() as u32));
+    }
+
+    pub fn unused_token(&self) -> Option<String> {
+        self.state().unused.clone().map(|(token, _)| token)
+    }
+
+    /// Since its last start.
+    pub fn is_served(&self) -> bool {
+        self.state().activity.is_served()
+    }
+
+    pub fn has_sent_requests(&self) -> bool {
+        self.state().activity.has_sent_requests()
+    }
+
+    /// Whether, since its last start, it has been served by every mount of its first start.
+    pub fn has_caught_up(&self) -> bool {
+        self.state().activity.has_caught_up()
+    }
+
+    /// Whether its last request failed, or a credential has reached its maximum TTL.
+    pub fn has_met_failure(&self) -> bool {
+        self.state().activity.has_met_failure()
+    }
+
+    /// Whether it holds no lease or certificate, and has sent no request for so long since its start.
+    pub fn is_idle_for(&self, time: Span) -> bool {
+        let state = self.state();
+        state.credentials.iter().all(|held| held.issued.kind == HeldKind::Token)
+            && state.activity.is_silent_for(time, self.journal.now_ms())
+    }
+
+    /// The longest time between two of its requests for secrets. `None` if it does not repeat them.
+    pub fn polling_interval(&self) -> Option<Duration> {
+        self.state().activity.polling_interval()
+    }
+
+    /// Whether the text is one of its tokens, or its secret id.
+    pub fn is_credential(&self, text: &str) -> bool {
+        let state = self.state();
+        let kind = state.numbers.get(text).map(|number| state.credentials[*number as usize].issued.kind);
+        kind == Some(HeldKind::Token)
+            || state.unused.as_ref().is_some_and(|(token, _)| token == text)
+            || !text.is_empty() && text == self.logins.secret_id
+    }
+
+    pub fn login_count(&self) -> usize {
+        self.state().credentials.iter().filter(|held| held.issued.is_of_login()).count()
+    }
+
+    /// The median time between its logins, if it drops most tokens after their first use without a
+    /// revocation.
+    pub fn interval_of_wasted_logins(&self) -> Option<Duration> {
+        let state = self.state();
+        let logins: Vec<_> = state.credentials.iter().filter(|held| held.issued.is_of_login()).collect();
+        let wasted = logins.iter().filter(|held| !held.is_kept && !held.is_revoked).count();
+        let mut gaps_ms: Vec<_> =
+            logins.windows(2).map(|pair| pair[1].issued_ms - pair[0].issued_ms).collect();
+        gaps_ms.retain(|ms| *ms > IssuedCredential::FIRST_USE_MS);
+        gaps_ms.sort_by(f64::total_cmp);
+        if gaps_ms.len() < 2 || 2 * wasted <= logins.len() {
+            return None;
+        }
+        Some(Duration::from_secs_f64(gaps_ms[gaps_ms.len() / 2] / 1e3))
+    }
+
+    pub fn route_serves(&self) -> bool {
+        self.state().route_serves == Some(true)
+    }
+
+    /// What the server has refused, and how to provide it.
+    pub fn missing(&self) -> Option<String> {
+        let state = self.state();
+        let refusal = state.refusals.first().map(Refusal::to_string);
+        refusal.or_else(|| RecordedRequest::missing(state.rejected.iter()))
+    }
+
+    /// Whether it has a valid credential from each source, as far as its requests show.
+    pub fn is_settled(&self) -> bool {
+        let state = self.state();
+        let now_ms = self.journal.now_ms();
+        let held = |number: u32| &state.credentials[number as usize];
+        let is_fine = |it: &Held| it.is_revoked || !it.is_uncertain && it.expires_ms > now_ms;
+        let mut newest = state.newest.values().map(|number| held(*number));
+        state.activity.is_served()
+            && newest.all(|it| is_fine(it) && it.issued.ends_with().map(held).is_none_or(is_fine))
+    }
+
+    /// The time until the last credential of this kind expires. `None` if none is valid.
+    pub fn time_left(&self, kind: HeldKind) -> Option<Duration> {
+        let state = self.state();
+        let now_ms = self.journal.now_ms();
+        let of_kind = state.credentials.iter().filter(|held| held.issued.kind == kind);
+        of_kind.filter_map(|held| Duration::try_from_secs_f64((held.expires_ms - now_ms) / 1e3).ok()).max()
+    }
+
+    /// The time until all credentials have ended whose last renewal has failed.
+    pub fn time_in_doubt(&self) -> Duration {
+        let state = self.state();
+        let newest = state.newest.values().map(|number| &state.credentials[*number as usize]);
+        let ends_ms = newest.filter(|held| held.is_uncertain && !held.is_revoked).map(|held| held.expires_ms);
+        let left_ms = ends_ms.fold(0.0, f64::max) - self.journal.now_ms();
+        Duration::try_from_secs_f64(left_ms / 1e3).unwrap_or_default()
+    }
+
+    /// The valid tokens for which it has logged in.
+    pub fn logins(&self) -> Vec<(u32, String)> {
+        let state = self.state();
+        let now_ms = self.journal.now_ms();
+        let is_login =
+            |held: &Held| held.issued.is_of_login() && !held.is_revoked && held.expires_ms > now_ms;
+        let logins =
+            state.numbers.iter().filter(|(_, number)| is_login(&state.credentials[**number as usize]));
+        logins.map(|(token, number)| (*number, token.clone())).collect()
+    }
+
+    pub fn set_trap(&self, request: AimedRequest, trap: Trap) {
+        self.state().trap = Some((request, trap));
+    }
+
+    pub fn flush(&self) {
+        let unwritten = std::mem::take(&mut self.state().unwritten);
+        for (request, (count, sent_ms)) in unwritten {
+            self.record(ApplicationEvent::Requests { request, count, sent_ms });
+        }
+    }
+
+    fn issue(&self, state: &mut LedgerState, secret: &str, mut issued: IssuedCredential) -> u32 {
+        let number = state.credentials.len() as u32;
+        issued.number = number;
+        state.numbers.insert(secret.to_owned(), number);
+        if issued.kind == HeldKind::Token {
+            state.newest.remove(IssuedCredential::GIVEN);
+        }
+        state.newest.insert(issued.source.clone(), number);
+        self.record(ApplicationEvent::Issued(issued.clone()));
+        if let Some(token) = issued.token {
+            state.credentials[token as usize].is_kept = true;
+        }
+        let issued_ms = self.journal.now_ms();
+        let expires_ms = issued_ms + f64::from(issued.ttl_s) * 1e3;
+        state.credentials.push(Held {
+            issued,
+            issued_ms,
+            expires_ms,
+            is_kept: false,
+            is_uncertain: false,
+            is_revoked: false,
+        });
+        number
+    }
+}
