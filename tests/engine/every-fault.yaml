@@ -4,7 +4,7 @@ blueprint: workflow
 server: { performance_multiplier: 1 }
 lease_ttl: 3s
 balancers: [{ id: front, program: haproxy }]
-applications: [{ id: shop, command: ["image:team:old", application] }]
+applications: [{ id: shop, command: ["image:team:old", application], login: { kubernetes: shop } }]
 load:
   - { workload: kv2.write, route: leader, rate: 10/s }
   - { workload: kv2.read, route: "service:front", rate: 5/s }

@@ -86,7 +86,7 @@ pub fn differences_from_plan(run: &SavedRun) -> Vec<String> {
 /// `tests/e2e/applications.rs`.
 fn columns() -> Vec<&'static str> {
     let of_servers =
-        InvariantId::ALL.into_iter().filter(|id| !vaultquake_model::Application::LAWS.contains(id));
+        InvariantId::ALL.into_iter().filter(|id| !vaultquake_model::Application::INVARIANTS.contains(id));
     of_servers.map(InvariantId::name).chain([ACTIONS_ROW]).collect()
 }
 

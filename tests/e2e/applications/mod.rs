@@ -1,5 +1,8 @@
 //! Unchanged applications behind the recorder, with a real cluster and a real PostgreSQL.
 
+mod kinds;
+mod known_bugs;
+
 use crate::group::Group;
 use crate::harness::{RUN_WITHIN, Running, events, finish, place, processes_with, result, vaultquake};
 use libtest_mimic::Failed;
@@ -8,14 +11,23 @@ use std::process::Command;
 use vaultquake_model::{Event, HeldKind, Verdict};
 
 const HEAD: &str = "name: apps\nsummary: Made by a test.\nblueprint: workflow\nserver: { performance_multiplier: 1 }\nwarm_up: 1s\n";
-const SOUND: &str = include_str!("../../scenarios/clients/sound_application.py");
+const SOUND: &str = include_str!("../../../scenarios/clients/sound_application.py");
 const SECRET: &str = "correct-horse-battery";
 
 pub fn run_all(group: &mut Group) {
     let trials = vec![
-        group.trial("only_those_with_a_planted_bug_break_a_law", || Ok(()), |()| planted_bugs()),
+        group.trial("only_those_with_a_planted_bug_fail", || Ok(()), |()| planted_bugs()),
         group.trial("a_missing_secret_is_named_and_a_given_one_stays_private", || Ok(()), |()| secrets()),
+        group.trial("each_login_works_and_its_refusal_is_quoted", || Ok(()), |()| kinds::logins()),
+        group.trial(
+            "long_lived_tokens_show_what_short_ones_hide",
+            || Ok(()),
+            |()| kinds::long_lived_tokens(),
+        ),
+        group.trial("a_job_is_judged_by_its_exit_code", || Ok(()), |()| kinds::jobs()),
     ];
+    group.share_machine(trials);
+    let trials = known_bugs::trials(group);
     group.share_machine(trials);
 }
 
