@@ -18,7 +18,8 @@ pub type ApplicationSecrets = BTreeMap<String, Option<Map<String, Value>>>;
 pub fn parse_secrets(text: &str) -> Result<ApplicationSecrets, ConfigError> {
     let error = |line, reason: String| ConfigError { line, reason, help: HELP.into() };
     let secrets = as_typed(text).map_err(|cause| {
-        error(cause.location().map_or(1, |at| at.line() as usize), "this is no path with its fields".into())
+        let line = cause.location().map_or(1, |at| at.line() as usize);
+        error(line, why_unreadable(text).into())
     })?;
     if secrets.len() > PATHS_MAX {
         return Err(error(1, format!("it has more than {PATHS_MAX} paths")));
@@ -30,6 +31,19 @@ pub fn parse_secrets(text: &str) -> Result<ApplicationSecrets, ConfigError> {
             Err(error(line, "this is no path below a mount".into()))
         }
         None => Ok(secrets),
+    }
+}
+
+/// The parser's own message may quote a secret.
+fn why_unreadable(text: &str) -> &'static str {
+    if text.lines().any(|line| line.starts_with("```")) {
+        "the file has the fences of Markdown, which must go"
+    } else if text.lines().any(|line| line.starts_with('\t')) {
+        "the file is indented with tabs, and needs spaces"
+    } else if text.contains(":\u{a0}") {
+        "the file has a no-break space after a colon, and needs a plain one"
+    } else {
+        "this is no path with its fields"
     }
 }
 
@@ -56,8 +70,7 @@ mod tests {
 
     #[test]
     fn values_arrive_as_they_were_typed() {
-        let words =
-            ["0123", "1.10", "NO", "+4912345", "12e3", "true", "0x1F", "1_000", ".inf", "1e999", "null", "~"];
+        let words = ["0123", "1.10", "NO", "+4912345", "12e3", "true", "0x1F", "1_000", ".inf", "1e999"];
         for word in words {
             let text = format!("kv/a: {{ v: {word}, list: [{word}], {word}x: {{ 007: {word} }} }}\nkv/b:\n");
             let secrets = parse_secrets(&text).unwrap_or_else(|error| panic!("{word}: {error:?}"));
@@ -65,8 +78,17 @@ mod tests {
             assert_eq!(json!(secrets), json!({ "kv/a": expected, "kv/b": null }));
         }
         let secrets = parse_secrets("kv/a:\n  empty:\n  quoted: '0123'\n  lines: |\n    a\n    b\n").unwrap();
-        assert_eq!(json!(secrets["kv/a"]), json!({ "empty": "", "quoted": "0123", "lines": "a\nb\n" }));
+        assert_eq!(json!(secrets["kv/a"]), json!({ "empty": null, "quoted": "0123", "lines": "a\nb\n" }));
         assert!(parse_secrets("# nothing yet\n").unwrap().is_empty());
+    }
+
+    #[test]
+    fn what_a_copy_from_a_page_adds_is_named() {
+        for (text, words) in
+            [("```\nkv/a: {}\n```", "fences"), ("kv/a:\n\tb: c", "tabs"), ("kv/a:\u{a0}{ b: c }", "no-break")]
+        {
+            assert!(parse_secrets(text).unwrap_err().reason.contains(words), "{text}");
+        }
     }
 
     #[test]

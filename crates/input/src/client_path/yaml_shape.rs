@@ -12,7 +12,7 @@ pub(super) enum Shape {
     Scalar,
     List(Vec<Shape>),
     Mapping(BTreeMap<String, Shape>),
-    /// It is read as null.
+    /// No value, `null` or `~`. It stays null.
     Nothing,
 }
 
@@ -25,8 +25,8 @@ impl<'de> Deserialize<'de> for Shape {
 struct ShapeVisitor;
 
 macro_rules! scalars {
-    ($($method:ident($($type:ty)?)),*) => {
-        $(fn $method<E>(self $(, _: $type)?) -> Result<Shape, E> {
+    ($($method:ident($type:ty)),*) => {
+        $(fn $method<E>(self, _: $type) -> Result<Shape, E> {
             Ok(Shape::Scalar)
         })*
     };
@@ -39,7 +39,11 @@ impl<'de> Visitor<'de> for ShapeVisitor {
         f.write_str("a value")
     }
 
-    scalars!(visit_bool(bool), visit_i64(i64), visit_u64(u64), visit_f64(f64), visit_str(&str), visit_unit());
+    scalars!(visit_bool(bool), visit_i64(i64), visit_u64(u64), visit_f64(f64), visit_str(&str));
+
+    fn visit_unit<E>(self) -> Result<Shape, E> {
+        Ok(Shape::Nothing)
+    }
 
     fn visit_seq<A: SeqAccess<'de>>(self, mut items: A) -> Result<Shape, A::Error> {
         let mut shapes = Vec::new();
