@@ -111,9 +111,13 @@ impl Recorded {
         ApplicationTargets { ledgers: self.ledgers().cloned().collect(), load_paths: self.load_paths.clone() }
     }
 
-    /// The judge gives a job twice its usual time on top.
+    /// The judge gives a job twice its usual time on top, and a poller its interval.
     fn time_to_recover(&self) -> Duration {
-        let times = self.applications.iter().map(|it| it.spec.recovers_within.0 + 2 * it.longest_run());
+        let times = self.applications.iter().map(|it| {
+            it.spec.recovers_within.0
+                + 2 * it.longest_run()
+                + it.ledger.polling_interval().unwrap_or_default()
+        });
         times.max().unwrap_or(Application::RECOVERS_WITHIN.0) + MARGIN
     }
 

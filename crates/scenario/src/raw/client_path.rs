@@ -1,4 +1,5 @@
-//! The raw form of `balancers`, `clients` and `applications`. The doc comments are written for authors of scenarios.
+//! The raw form of `balancers`, `clients` and `applications`. The doc comments are written for authors of
+//! scenarios.
 
 use crate::schema_values::*;
 use crate::spanned::Spanned;
@@ -143,7 +144,8 @@ pub(crate) struct RawApplication {
     #[schemars(with = "Option<NameText>")]
     pub kind: Option<Text>,
     /// If it holds no lease and sends no request for this long after its start, the run waits no longer and injects only the
-    /// faults with `aim: start`. The run does not wait for a job that has ended either. At least 30s.
+    /// faults with `aim: start`. Without a `probe` it must also have outlasted its `token_max_ttl`. The run does not wait for a
+    /// job that has ended either. At least 30s.
     #[schemars(with = "Option<DurationText>")]
     pub idle_after: Option<Text>,
     /// The TTLs in production, to which the result projects what it saw.

@@ -185,7 +185,7 @@ mod tests {
             ("cert=new,account_ttl=1m", "not for `cert`"),
             ("cert", "write `new`"),
             ("jwt=eyJhbGc.HIDDEN.c", "not a JWT"),
-            ("cert=missing.pem", "missing.pem"),
+            ("cert=missing.pem", "no such file"),
             ("jwt=a,account_ttl=1s", "at least 6s"),
             ("jwt=a,token_ttl=2m", "raise `token_max_ttl`"),
         ] {

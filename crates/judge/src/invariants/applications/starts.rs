@@ -3,6 +3,7 @@
 pub use super::has_data;
 
 use super::life::{ExitKind, Life, OUTLASTED, Requests};
+use super::usage::Usage;
 use super::{Checked, Findings, Invariant};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeSet;
@@ -60,12 +61,14 @@ fn judge(life: &Life, found: &mut Findings) {
         found.undecided = Some(OUTLASTED.into());
         return;
     }
+    // A poller tries again at its next poll.
+    let interval_ms = Usage::of(life).interval_ms.unwrap_or_default();
     for process in life.processes.iter().filter(|process| process.during_fault) {
         let start_ms = process.ms.start;
         let works = works_from_ms(life, &(start_ms..life.end_ms()));
         let until_ms = *works.as_ref().unwrap_or(&life.end_ms());
         let has_ended = life.processes.last().is_some_and(|last| last.exit_of(ExitKind::Final).is_some());
-        let is_late = life.chance_ms(start_ms..until_ms) > life.within_ms() + startup_ms(life)
+        let is_late = life.chance_ms(start_ms..until_ms) > life.within_ms() + startup_ms(life) + interval_ms
             || has_ended && works.is_err();
         let did = works.as_ref().map_or_else(|what| format!("had not {what}"), |_| "worked".into());
         let what = format!(

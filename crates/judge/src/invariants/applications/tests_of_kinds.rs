@@ -200,6 +200,21 @@ fn a_start_without_its_secret_is_named_as_such() {
     );
 }
 
+#[test]
+fn a_poller_has_one_more_interval_after_a_start_during_an_outage() {
+    let slow = || {
+        let polled = reads_once().send([61, 121], SECRET, 200, 1).outage(129..140);
+        polled.at(130, Seen::Started { during_fault: true }).send([131], SECRET, 503, 1)
+    };
+    expect(
+        starts::check,
+        vec![
+            (slow().send([191], SECRET, 200, 1).until(200), Pass, ""),
+            (slow().until(230), Fail, "had not been served"),
+        ],
+    );
+}
+
 impl Script {
     /// A run of a job that takes two seconds. It reads its secret with this status.
     fn run(self, t_s: u32, status: u16, code: u8) -> Self {

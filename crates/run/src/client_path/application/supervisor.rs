@@ -10,12 +10,14 @@ use crate::client_path::watch::LOOK_EVERY;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_model::error::Error;
-use vaultquake_model::{Application, ApplicationEvent, ApplicationKind, Event};
+use vaultquake_model::{Application, ApplicationEvent, ApplicationKind, Event, Span};
 
 /// Longer than the recorder needs to notice that its route has stopped serving.
 const RESTART_AFTER: Duration = Duration::from_secs(1);
 /// A fault that came sooner would seem to be the cause of the exit.
 const IDLE_AFTER_EXIT: Duration = Duration::from_secs(4);
+/// For the request of a job that comes just after its token has ended.
+const AFTER_MAX_TTL: Duration = Duration::from_secs(2);
 
 pub struct Supervision {
     instance: Option<Instance>,
@@ -147,8 +149,15 @@ impl RunningApplication {
         if self.spec.kind.is_some() || self.is_job() || !self.works() {
             return false;
         }
-        let was_idle = self.supervision().was_idle;
-        if was_idle { self.ledger.has_caught_up() } else { self.ledger.is_idle_for(idle_after) }
+        if self.supervision().was_idle {
+            return self.ledger.has_caught_up();
+        }
+        // Without a health check it may be a job, which has yet to use its token again.
+        let token_lives = match (&self.spec.probe, self.spec.approle.token_max_ttl) {
+            (None, Some(max_ttl)) => Span(max_ttl.0 + AFTER_MAX_TTL),
+            _ => Span::default(),
+        };
+        self.ledger.is_idle_for(idle_after.max(token_lives))
     }
 
     pub(super) async fn supervise(self: Arc<Self>) {

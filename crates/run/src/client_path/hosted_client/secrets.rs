@@ -199,6 +199,9 @@ pub async fn provide_secrets(
         .map(allow)
         .into_iter()
         .collect();
+    // Spring Cloud Vault looks for shared settings there, and must find that there are none.
+    let data = if setting.keys.keeps_versions() { "/data" } else { "" };
+    rules += &allow(&format!("{}{data}/application", setting.keys.mount()));
     let engine = if setting.keys.keeps_versions() { "kv-v2" } else { "kv-v1" };
     let mounts = [(setting.keys.mount(), engine), ("transit", "transit")];
     let mounts = BTreeMap::from(mounts.map(|(mount, engine)| (mount.to_owned(), engine.to_owned())));
