@@ -35,7 +35,7 @@ twin! {
         actions: Vec<ActionRow>, failovers: Vec<Failover>, outages: Vec<Outage>, stale_reads: Vec<StaleReads>,
         rehearsal: Option<Rehearsal>, alerts: Vec<AlertRow>, load: Vec<LoadRow>, budget: Option<Budget>, control: Control,
         phases: Vec<PhaseRow>, overrides: Vec<String>, command: String; invariants: Vec<InvariantRow>
-    } inner { twin: None, excuses: Vec::new(), client_failures: ClientFailures::default() } by NewerFields;
+    } inner { twin: None, sites: None, excuses: Vec::new(), client_failures: ClientFailures::default() } by NewerFields;
 
     #[derive(Clone, Debug, PartialEq)]
     RunInfo = model::RunInfo {
@@ -90,6 +90,8 @@ const OF_TWIN: &str = "twin: ";
 const OF_EXCUSES: &str = "excuses: ";
 /// The failures of clients come before the excuses.
 const OF_CLIENT_FAILURES: &str = "client failures: ";
+/// The results of sites come first.
+const OF_SITES: &str = "sites: ";
 /// The details of a violation are the line of its evidence before the code, as JSON after these words.
 const OF_DETAILS: &str = "details: ";
 
@@ -102,6 +104,8 @@ fn pop_json<T: serde::de::DeserializeOwned>(lines: &mut Vec<String>, prefix: &st
 
 impl NewerFields for RunResult {
     fn pack(&mut self, inner: &model::RunResult) {
+        self.overrides
+            .extend(inner.sites.iter().map(|sites| format!("{OF_SITES}{}", serde_json::json!(sites))));
         if !inner.client_failures.is_empty() {
             self.overrides.push(format!("{OF_CLIENT_FAILURES}{}", serde_json::json!(inner.client_failures)));
         }
@@ -114,6 +118,7 @@ impl NewerFields for RunResult {
         inner.twin = pop_json(&mut inner.overrides, OF_TWIN);
         inner.excuses = pop_json(&mut inner.overrides, OF_EXCUSES).unwrap_or_default();
         inner.client_failures = pop_json(&mut inner.overrides, OF_CLIENT_FAILURES).unwrap_or_default();
+        inner.sites = pop_json(&mut inner.overrides, OF_SITES);
     }
 }
 

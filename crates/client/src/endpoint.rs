@@ -155,6 +155,12 @@ impl Endpoint {
         Ok(Self { name: Some(name), ..self })
     }
 
+    /// The same node, for a [`crate::LoadClient`] that connects to a TCP proxy in front of it.
+    #[doc(hidden)]
+    pub fn behind_proxy_at(&self, address: SocketAddr) -> Self {
+        Self { address, ..self.clone() }
+    }
+
     /// The same node, with a namespace and headers for every request.
     pub fn carrying(self, carried: Arc<DefaultHeaders>) -> Self {
         Self { carried, ..self }

@@ -143,6 +143,7 @@ impl UnreadFile {
 pub struct TwinSources {
     pub cluster_name: Option<String>,
     pub unseal_takes: Option<Span>,
+    pub sites: Option<Located<vaultquake_model::StatedSites>>,
     pub upgrade_by: Option<UpgradeMethod>,
     /// Whether the files run with replaced addresses and paths.
     pub rewrite: Option<bool>,

@@ -25,6 +25,7 @@ pub fn describe_in(detail: Detail, scenario: &Scenario) -> String {
     let mut text = format!("{}: {}\n", scenario.name, scenario.summary);
     let mut add = |heading, entries| text += &section(detail, heading, entries);
     add("cluster", cluster(scenario));
+    add("sites", scenario.deployment.sites.iter().map(|sites| sites.words()).collect());
     let paths = scenario.deployment.config.iter().flat_map(|config| &config.paths);
     add("server configuration", paths.map(|path| path.display().to_string()).collect());
     add("phases", phases(scenario));

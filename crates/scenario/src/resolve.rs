@@ -11,7 +11,7 @@ use crate::validate::client_path;
 use crate::validate::rule::RuleSet;
 use crate::validate::{
     abort, action, alert, assertion, audit, certificate, database, expect, fill, load, members, overrides,
-    random, seal, storage, timeline,
+    random, seal, sites, storage, timeline,
 };
 use crate::yaml::Text;
 use crate::{detect_server_config, random_timeline, server_config, yaml};
@@ -143,6 +143,10 @@ fn check(
     if let Some((cluster, blueprint)) = cluster.zip(blueprint.as_mut()) {
         fit_blueprint(checker, cluster, raw, blueprint);
     }
+    let stated_sites = sites::read(checker, raw, cluster);
+    if let Some(Some(stated)) = &stated_sites {
+        sites::resolve_targets(checker, raw, stated);
+    }
     let raw = &*raw;
     let mut extras = extras.unwrap_or_default();
     let alerts = alert::of_scenario(checker, raw.alerts.as_ref(), rules, blueprint.as_mut(), &mut extras);
@@ -155,6 +159,7 @@ fn check(
     // With errors in what the scenario replaces, nothing is checked against the blueprint's own values.
     let tested = replaced.as_ref().and(blueprint.as_ref());
     let nodes = tested.map(|blueprint| blueprint.nodes);
+    let sites = stated_sites.and_then(|stated| sites::check(checker, raw, stated.as_ref(), nodes));
     let seed = checker.optional_number(raw.seed.as_ref(), 0..=u64::MAX);
     let server = server(checker, raw);
     let (load, load_options) = load::check(checker, &raw.load, tested).unzip();
@@ -238,6 +243,9 @@ fn check(
         own_expectations: own_expectations?,
         tags: tags?,
     };
+    if let Some(sites) = sites? {
+        sites::put_in_place(raw, sites, &mut scenario);
+    }
     scenario.hold_faults_for_slow_observers();
     seal::changes_fit(checker, raw, &scenario);
     crate::validate::token_ttl::of_database_load(&mut scenario);

@@ -24,6 +24,18 @@ macro_rules! word {
     };
 }
 
+pub(super) struct SitesText;
+
+impl JsonSchema for SitesText {
+    fn schema_name() -> Cow<'static, str> {
+        "sites".into()
+    }
+
+    fn json_schema(_: &mut SchemaGenerator) -> Schema {
+        Schema::try_from(vaultquake_model::Sites::schema()).expect("a mapping is a schema")
+    }
+}
+
 word!(DurationText, "duration", {
     "type": "string", "pattern": r"^\s*([0-9.]+\s*(ms|s|m|h|d)\s*)+$",
     "description": "A duration with its unit: 250ms, 10s, 1m30s, 1h, 90d."

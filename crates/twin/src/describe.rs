@@ -4,7 +4,7 @@
 
 use super::equipment::Equipment;
 use super::fit::Twin;
-use super::hosts::{GivenFile, Owner, hosts, process_differences};
+use super::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
 use super::ingress::Ingress;
 use super::origins::{Claim, Origins};
 use super::sources::Sources;
@@ -70,7 +70,10 @@ impl Sources {
         let mut untested_route = None;
         if let Some(deployment) = &self.deployment {
             let deployment = &Deployment { facts: twin.facts.clone(), ..deployment.clone() };
-            twin.files(deployment);
+            let hosts = twin.files(deployment);
+            if is_whole {
+                twin.sites(deployment, &hosts)?;
+            }
             untested_route = twin.route(deployment, &equipment());
             twin.operations(deployment);
             twin.remarks(deployment);
@@ -153,6 +156,10 @@ impl<'d> Description<'d> {
         };
         twin.origins.settled.name = sources.name();
         twin.origins.settled.overruled.clone_from(&sources.overruled);
+        let stated_sites = sources.deployment.as_ref().and_then(|deployment| deployment.twin.sites.as_ref());
+        twin.origins.sites = stated_sites
+            .map(|stated| format!("{}:{}", file_name(&stated.location.file), stated.location.line));
+        twin.origins.zones = twin.facts.zones.value().copied();
         twin.server();
         twin
     }
@@ -226,7 +233,8 @@ impl<'d> Description<'d> {
         Ok(())
     }
 
-    fn files(&mut self, deployment: &Deployment) {
+    /// Returns the hosts, in the order of the twin's nodes.
+    fn files(&mut self, deployment: &Deployment) -> Vec<GivenHost> {
         let has_files = self.facts.configuration.value() == Some(&Configuration::Files);
         // A blueprint says more than the server's defaults do.
         if !has_files
@@ -234,7 +242,7 @@ impl<'d> Description<'d> {
             && !self.facts.storage.is_known()
             && !self.facts.seal.is_known()
         {
-            return;
+            return Vec::new();
         }
         let mut given = hosts(deployment, Owner::Server);
         given.truncate(self.facts.node_count().into());
@@ -250,6 +258,16 @@ impl<'d> Description<'d> {
         self.spec.hosts = given.iter().map(|host| host.node_host()).collect();
         self.spec.is_rewritten = deployment.twin.rewrite == Some(true);
         self.spec.config = Some(deployment.server.config.clone());
+        given
+    }
+
+    fn sites(&mut self, deployment: &Deployment, hosts: &[GivenHost]) -> Result<()> {
+        let Some(stated) = &deployment.twin.sites else { return Ok(()) };
+        let zones = self.facts.zones.value().copied();
+        let sites = super::sites::with_node_ids(&stated.value, hosts, self.facts.node_count(), zones);
+        let SourceLocation { file, line } = &stated.location;
+        self.spec.sites = Some(sites.context(&format!("{}:{line}", file.display()))?);
+        Ok(())
     }
 
     /// Returns why no load can take it.

@@ -94,6 +94,15 @@ impl GivenHost {
             || self.files.iter().any(|file| Hcl::parse(&file.edited.text).is_ok_and(has_id))
     }
 
+    pub(super) fn name(&self) -> Option<&str> {
+        self.host.names.first().map(String::as_str)
+    }
+
+    /// Whether `name` is its id, one of its names, or the first label of one.
+    pub(super) fn is_called(&self, name: &str) -> bool {
+        self.is_member(name) || self.host.names.iter().any(|own| own.split('.').next() == Some(name))
+    }
+
     /// What a rollout can change.
     pub fn meaning(&self) -> (Vec<&str>, &BTreeMap<String, String>) {
         let words = self.files.iter().flat_map(|file| file.edited.text.split_whitespace());

@@ -20,6 +20,7 @@ pub mod hosts;
 mod ingress;
 mod origins;
 mod placeholders;
+mod sites;
 mod sources;
 mod stand_in;
 #[cfg(test)]

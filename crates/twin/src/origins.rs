@@ -32,6 +32,10 @@ pub struct Origins {
     pub route: Option<String>,
     /// The source of their number, unless that is a guess or the scenario's.
     pub voters: Option<String>,
+    /// The place that states the sites.
+    pub sites: Option<String>,
+    /// The number of zones that the files show.
+    pub zones: Option<u8>,
     /// Whether the team's servers run in an image, and the twin's do not.
     pub has_image: bool,
     /// Whether the audit devices are those of the scenario. Each makes every request slower.
@@ -77,6 +81,7 @@ impl Origins {
             of_run.stand_in("the server's program for your image and its entrypoint");
         }
         self.add_voters(scenario, &mut of_run);
+        self.add_sites(scenario, &mut of_run);
         self.add_files(scenario, &mut of_run);
         self.add_route(scenario, &mut of_run);
         of_run.settled.yours.extend(self.settled.yours.clone());
@@ -112,6 +117,18 @@ impl Origins {
                 of_run.stand_in(format!("{ran} for your {} ({})", version.value, version.source))
             }
             (None, None) => of_run.stand_in(format!("{ran}, as your version is not known")),
+        }
+    }
+
+    fn add_sites(&self, scenario: &Scenario, of_run: &mut Self) {
+        match (&scenario.deployment.sites, &self.sites, self.zones) {
+            (Some(sites), Some(source), _) => of_run.yours(format!("the sites {} ({source})", sites.words())),
+            (Some(sites), None, _) => of_run.stand_in(format!("the scenario's sites {}", sites.words())),
+            (None, Some(source), _) => of_run.stand_in(format!("no distance between your sites ({source})")),
+            (None, None, Some(zones @ 2..)) => {
+                of_run.stand_in(format!("no distance between your {zones} zones (`sites`)"))
+            }
+            (None, None, _) => {}
         }
     }
 

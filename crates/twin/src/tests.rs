@@ -114,6 +114,27 @@ fn assert_has(lines: &[String], part: &str) {
 }
 
 #[test]
+fn sites_name_their_nodes_as_the_files_do_and_the_first_leaders_site_is_lost() {
+    let twin = Team::usual("sites: { east: [a, c.example], west: b, round_trip: 20ms }\n").twin().unwrap();
+    let scenario = planned(&twin, "zone-lost").unwrap();
+    assert_eq!(scenario.timeline[0].target.to_string(), "n1+n3");
+    let yours = scenario.deployment.provenance.unwrap().yours.concat();
+    assert!(yours.contains("the sites east (n1, n3) and west (n2), 20ms apart"), "{yours}");
+    let unknown = Team::usual("sites: { east: [a, b], west: d, round_trip: 20ms }\n").twin().err().unwrap();
+    let unknown = unknown.to_string();
+    assert!(unknown.contains("vaultquake.yaml:") && unknown.contains("unknown node `d`"), "{unknown}");
+}
+
+#[test]
+fn zones_are_apart_only_if_a_round_trip_is_stated() {
+    let of = |sheet| planned(&Team::usual(sheet).twin().unwrap(), "leader-kill").unwrap().deployment;
+    let stand_ins = of("zones: 3\n").provenance.unwrap().stand_ins;
+    assert!(stand_ins.contains(&"no distance between your 3 zones (`sites`)".into()), "{stand_ins:?}");
+    let sites = of("zones: 2\nsites: { round_trip: 2ms }\n").sites.unwrap();
+    assert_eq!(sites.words(), "zone-1 (n1, n3) and zone-2 (n2), 2ms apart, with the clients in zone-1");
+}
+
+#[test]
 fn the_load_takes_the_route_of_the_team_and_its_promise_decides() {
     let twin = Team::usual("unseal_takes: 15s\ncluster_name: acme\n").twin().unwrap();
     let scenario = planned(&twin, "leader-isolated").unwrap();

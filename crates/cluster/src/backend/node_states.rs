@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, AtomicI64, AtomicU8, AtomicU64, AtomicUsize,
 use std::time::{Duration, Instant};
 use tokio::sync::Notify;
 use tokio::sync::futures::Notified;
-use vaultquake_model::{NodeId, Role};
+use vaultquake_model::{LinkMap, NodeId, Role};
 
 /// Lock-free, because the load reads it for every request.
 pub struct ClusterView {
@@ -13,6 +13,7 @@ pub struct ClusterView {
     /// The ids by which Raft knows these nodes.
     raft_ids: Vec<NodeId>,
     unseal_takes_ms: AtomicU64,
+    distances: std::sync::OnceLock<LinkMap>,
     roles: Vec<AtomicU8>,
     ready: Vec<AtomicBool>,
     presences: Vec<AtomicU8>,
@@ -76,6 +77,7 @@ impl ClusterView {
             is_of_twin: AtomicBool::new(false),
             clock_offsets_s: Default::default(),
             unseal_takes_ms: AtomicU64::new(0),
+            distances: Default::default(),
             raft_ids: ids.clone(),
             ids,
         }
@@ -96,6 +98,17 @@ impl ClusterView {
     pub fn id_of_member(&self, member: &str) -> NodeId {
         let index = self.raft_ids.iter().position(|id| id.as_str() == member);
         index.map_or_else(|| NodeId::new(member), |index| self.ids[index].clone())
+    }
+
+    #[doc(hidden)]
+    pub fn note_distances(&self, distances: LinkMap) {
+        self.distances.get_or_init(|| distances);
+    }
+
+    /// The delays that the links have without any fault, because the cluster has sites.
+    #[doc(hidden)]
+    pub fn distances(&self) -> LinkMap {
+        self.distances.get().cloned().unwrap_or_default()
     }
 
     #[doc(hidden)]

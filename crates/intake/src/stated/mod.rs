@@ -21,7 +21,7 @@ use vaultquake_configcheck::nearest;
 use vaultquake_input::{InputError, line_and_message, read_text};
 use vaultquake_model::{Span, fits_glob};
 
-const KEYS: [&str; 34] = [
+const KEYS: [&str; 35] = [
     "kind",
     "slo",
     "failover",
@@ -33,6 +33,7 @@ const KEYS: [&str; 34] = [
     "server",
     "nodes",
     "zones",
+    "sites",
     "storage",
     "seal",
     "config",

@@ -46,6 +46,7 @@ pub fn promises_schema() -> Value {
         "server": key(&json!({ "type": "string" }), "The product and its version, such as `vault@1.21.4`."),
         "nodes": key(&count, "The number of servers."),
         "zones": key(&count, "The number of zones over which the servers are spread evenly."),
+        "sites": key(&vaultquake_model::Sites::schema(), "The servers of each site, the `round_trip` between sites, and the site of the `clients`."),
         "storage": key(&json!({ "enum": stanza_types("storage") }), "The type of the storage."),
         "seal": key(&json!({ "enum": stanza_types("seal") }), "The type of the seal."),
         "config": key(&paths, "The files of one server, `files` for those that were found, or `defaults`."),

@@ -5,7 +5,7 @@ use super::entry::SheetEntry;
 use crate::{Located, TwinSources};
 use std::path::{Path, PathBuf};
 use vaultquake_input::{InputError, at_home, kind_of};
-use vaultquake_model::{Span, UpgradeMethod};
+use vaultquake_model::{Span, StatedSites, UpgradeMethod};
 
 /// A rolling restart waits this long for each node.
 const UNSEAL_TAKES_MAX: Span = vaultquake_model::Scenario::UNSEAL_TAKES_MAX;
@@ -17,6 +17,7 @@ impl TwinSources {
         Ok(Self {
             cluster_name: file.optional("cluster_name", name)?,
             unseal_takes: file.optional("unseal_takes", unseal_takes)?,
+            sites: file.optional("sites", sites)?,
             upgrade_by: file.optional("upgrade_by", |entry| {
                 entry.one_of("way to upgrade", &UpgradeMethod::ALL.map(|method| (method.name(), method)))
             })?,
@@ -36,6 +37,7 @@ impl TwinSources {
         Self {
             cluster_name: self.cluster_name.or(shared.cluster_name),
             unseal_takes: self.unseal_takes.or(shared.unseal_takes),
+            sites: self.sites.or(shared.sites),
             upgrade_by: self.upgrade_by.or(shared.upgrade_by),
             rewrite: self.rewrite.or(shared.rewrite),
             files: [self.files, shared.files].concat(),
@@ -77,6 +79,11 @@ fn name(entry: SheetEntry) -> Result<String, InputError> {
     name.ok_or_else(|| {
         entry.must_be(&format!("a name of at most {NAME_MAX} characters, such as `acme-prod`"))
     })
+}
+
+fn sites(entry: SheetEntry) -> Result<Located<StatedSites>, InputError> {
+    let value = StatedSites::from_json(entry.value).map_err(|error| entry.error(error.to_string()))?;
+    Ok(Located { value, location: entry.location() })
 }
 
 fn unseal_takes(entry: SheetEntry) -> Result<Span, InputError> {

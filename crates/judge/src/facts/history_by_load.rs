@@ -40,12 +40,8 @@ impl Part {
 }
 
 impl Facts<'_> {
-    /// The workload of a load, and its own name if it has one.
     pub(crate) fn operation_name(&self, load: usize) -> String {
-        let scenario = &self.run.info.scenario;
-        let workload = scenario.load[load].workload;
-        let name = scenario.load_options(load).and_then(|options| options.name.as_ref());
-        name.map_or_else(|| workload.to_string(), |name| format!("{workload} {name}"))
+        self.run.info.scenario.operation_name(load)
     }
 }
 

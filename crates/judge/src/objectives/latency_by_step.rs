@@ -8,14 +8,14 @@ use vaultquake_model::Event;
 const NAMED_MAX: usize = 8;
 
 /// The time of one fault or action.
-pub(super) struct StepSpan {
-    name: String,
+pub(crate) struct StepSpan {
+    pub name: String,
     pub start_ms: f64,
     pub end_ms: f64,
 }
 
 /// Sorted by time. A step without a heal lasts until the next one begins.
-pub(super) fn step_spans(facts: &Facts, phase: &PhaseSpan) -> Vec<StepSpan> {
+pub(crate) fn step_spans(facts: &Facts, phase: &PhaseSpan) -> Vec<StepSpan> {
     let mut steps = Vec::new();
     for fault in facts.faults.iter().filter(|fault| fault.applied.is_some()) {
         steps.push((fault.requested_ms, fault.healed_ms(), format!("{} ({})", fault.id, fault.kind)));

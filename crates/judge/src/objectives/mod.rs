@@ -41,6 +41,7 @@ pub(crate) use error_budget::error_budget_row;
 pub use failover::LostWrites;
 pub(crate) use incident_alerts::incidents_row;
 pub(crate) use latency::{OPERATIONS_MIN, cpu, slow_control_probe};
+pub(crate) use latency_by_step::{StepSpan, step_spans};
 pub use measurement::Measurement;
 pub(crate) use measurement::ms_in;
 pub(crate) use write_recovery::had_no_failover;

@@ -26,6 +26,7 @@ mod own_files;
 mod own_requests;
 mod recovery;
 mod run_validity;
+mod site_rows;
 mod stand_ins;
 #[cfg(test)]
 mod tests;
@@ -207,6 +208,7 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
         faults: facts.faults.iter().map(|fault| fault.row()).collect(),
         actions: action_rows::action_rows(facts),
         stale_reads: stale_reads(facts),
+        sites: site_rows::site_results(facts),
         rehearsal: rehearsal(facts, verdict),
         alerts: facts.alerts().map(|seen| seen.rows).unwrap_or_default(),
         load,

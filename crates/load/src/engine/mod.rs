@@ -65,6 +65,8 @@ pub struct LoadEngine {
     kept: Vec<Arc<LoadClient>>,
     /// The same for `connections: fresh`.
     fresh: Vec<Arc<LoadClient>>,
+    /// The clients of loads that reach the nodes in a way of their own, by the index of the load.
+    own_clients: Mutex<BTreeMap<usize, Vec<Arc<LoadClient>>>>,
     /// The requests that the scenario or a preset describes, by the index of their load.
     requests: Mutex<BTreeMap<usize, Arc<dyn WorkloadDriver>>>,
     rhythms: Mutex<BTreeMap<usize, Rhythm>>,
@@ -108,7 +110,8 @@ struct Lane {
     router: Router,
     /// The service that the requests go through instead of a node.
     service: Option<(NodeId, Arc<LoadClient>)>,
-    connections: Connections,
+    /// One for each node.
+    clients: Vec<Arc<LoadClient>>,
     work: Arc<dyn WorkloadDriver>,
     meter: Option<StageMeter>,
     /// One for each node, or one for the service. A ramp has none, because its meter limits it.
@@ -158,6 +161,7 @@ impl LoadEngine {
             kept: clients.iter().map(|client| Arc::new(client.apart())).collect(),
             fresh: clients.iter().map(|client| Arc::new(client.without_keep_alive())).collect(),
             clients,
+            own_clients: Mutex::default(),
             requests: Mutex::default(),
             rhythms: Mutex::default(),
             history: Mutex::new(Some(history)),
@@ -196,6 +200,12 @@ impl LoadEngine {
     pub fn set_recording(&self, load: usize, requests: Vec<PreparedRequest>, rhythm: Rhythm) {
         self.requests.lock().unwrap().insert(load, Arc::new(RecordedWork::new(requests)));
         self.rhythms.lock().unwrap().insert(load, rhythm);
+    }
+
+    /// Gives a load its own client for each node. Must come before the start.
+    #[doc(hidden)]
+    pub fn set_clients(&self, load: usize, clients: Vec<Arc<LoadClient>>) {
+        self.own_clients.lock().unwrap().insert(load, clients);
     }
 
     /// Writes every key, so that there is something to read. If a busy machine costs the leader its
@@ -291,11 +301,22 @@ impl LoadEngine {
             route: load.route.clone(),
             router: Router::new(load.route.clone(), self.view.clone()),
             service: service(load, &plan.services),
-            connections: load.connections,
+            clients: self.clients_of(index.into(), load.connections),
             work: request.unwrap_or_else(|| works.of_load(load)),
             meter: if is_ramp { Some(StageMeter::new(plan.ramp_objective_us)) } else { None },
             limits: limited.map(|_| ConnectionLimit::new(load.rate.highest())).collect(),
         })
+    }
+
+    fn clients_of(&self, load: usize, connections: Connections) -> Vec<Arc<LoadClient>> {
+        match (self.own_clients.lock().unwrap().get(&load), connections) {
+            (None, Connections::Kept) => self.kept.clone(),
+            (None, Connections::Fresh) => self.fresh.clone(),
+            (Some(own), Connections::Kept) => own.clone(),
+            (Some(own), Connections::Fresh) => {
+                own.iter().map(|client| client.without_keep_alive().into()).collect()
+            }
+        }
     }
 
     pub fn start(self: &Arc<Self>, plan: &LoadPlan) -> RunningLoad {
@@ -379,13 +400,9 @@ impl LoadEngine {
             None => None,
         };
         let picked = lane.router.pick();
-        let clients = match lane.connections {
-            Connections::Kept => &self.kept,
-            Connections::Fresh => &self.fresh,
-        };
         let (node, client) = match &lane.service {
             Some((service, client)) => (Some(service), Some(client)),
-            None => (picked.map(|index| self.view.id(index)), picked.map(|index| &clients[index])),
+            None => (picked.map(|index| self.view.id(index)), picked.map(|index| &lane.clients[index])),
         };
         let dialogue = (!lane.work.is_one_request()).then(Dialogue::begin);
         let (mut done, arrived) = match client {

@@ -3,8 +3,8 @@
 
 use crate::{
     ActionEnded, AlertForm, AlertState, AuditRead, ComparisonDetails, ConfigurationChange, Credential,
-    DelayMs, FaultKind, Impairment, LinkFault, LoadedRule, LogsRead, NodeAnswered, NodeDifference, NodeEnded,
-    NodeId, Phase, PlaintextSearch, ProbeWhen, RecoveryFailure, ResourceFault, Role, ServerDefect,
+    DelayMs, Distance, FaultKind, Impairment, LinkFault, LoadedRule, LogsRead, NodeAnswered, NodeDifference,
+    NodeEnded, NodeId, Phase, PlaintextSearch, ProbeWhen, RecoveryFailure, ResourceFault, Role, ServerDefect,
     SettingsRead, SnapshotFirst, Target,
 };
 use serde::{Deserialize, Serialize};
@@ -195,6 +195,11 @@ pub enum Event {
         /// The means, such as `TCP proxies`.
         way: String,
         evidence: String,
+    },
+    /// The round trips between the sites, before the load or after the recovery.
+    DistancesMeasured {
+        when: ProbeWhen,
+        distances: Vec<Distance>,
     },
     /// The result of probe packets in one direction between two nodes. Vaultquake sends them without the
     /// servers.

@@ -91,6 +91,18 @@ impl LinkMap {
         Self(links.map(|link| (link, cut.clone())).collect())
     }
 
+    /// This state on top of the delays that the links always have.
+    pub fn with_delays_of(&self, distances: &LinkMap) -> Self {
+        let mut both = self.clone();
+        for (link, distance) in &distances.0 {
+            let impairment = both.0.entry(link.clone()).or_default();
+            if impairment.cut.is_none() {
+                impairment.delay.0 += distance.delay.0;
+            }
+        }
+        both
+    }
+
     /// The disturbance from one party to the other; the default where the map has no entry.
     pub fn between(&self, from: &Party, to: &Party) -> Impairment {
         self.0.get(&(from.clone(), to.clone())).cloned().unwrap_or_default()

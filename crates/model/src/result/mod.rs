@@ -9,13 +9,14 @@ pub(crate) mod error_budget;
 pub(crate) mod growth;
 pub(crate) mod incident;
 pub(crate) mod night;
+pub(crate) mod sites;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
 mod violation_outcome;
 
 use crate::{
     AlertRow, ClientFailures, DelayMs, Excuse, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers,
-    Target, UsedExcuse, Verdict,
+    SiteResults, Target, UsedExcuse, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -57,6 +58,9 @@ pub struct RunResult {
     /// Empty unless a fault cut nodes off from the majority.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stale_reads: Vec<StaleReads>,
+    /// Present when the cluster has sites.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sites: Option<SiteResults>,
     /// Present when nodes were upgraded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub rehearsal: Option<Rehearsal>,

@@ -4,7 +4,7 @@
 
 use crate::{
     ClientPath, FileDifference, Fill, LoadOptions, Membership, NodeHosts, Provenance, RuleExtras,
-    ServerConfig, Span, Storage,
+    ServerConfig, Sites, Span, Storage,
 };
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -17,6 +17,8 @@ pub struct Deployment {
     pub config: Option<ServerConfig>,
     #[serde(skip_serializing_if = "NodeHosts::is_empty")]
     pub hosts: NodeHosts,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub sites: Option<Sites>,
     /// The run is on the copy of a snapshot, in the sandbox.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub from_snapshot: bool,

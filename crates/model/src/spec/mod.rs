@@ -25,6 +25,8 @@ pub(crate) mod rule_extras;
 pub(crate) mod scenario;
 pub(crate) mod server_config;
 pub(crate) mod service_level;
+pub(crate) mod sites;
+pub(crate) mod stated_sites;
 pub(crate) mod step;
 pub(crate) mod storage;
 pub(crate) mod suite;

@@ -14,6 +14,9 @@ pub struct LoadOptions {
     /// Tells the line apart from others of the same workload and route.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
+    /// The site from which it is sent, if that is not the site of the other clients.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub from: Option<String>,
     /// The size of `{value}`, or for a KV workload that of the load's secrets.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub size: Option<ByteCount>,

@@ -248,13 +248,19 @@ impl Scenario {
         options.filter_map(|options| self.load.get(options.load).zip(options.request.as_ref()))
     }
 
-    /// The name of a load in reports: its workload, its own name if it has one, and its route.
+    /// The name of a load in reports: its operation and its route.
     pub fn load_name(&self, index: usize) -> String {
-        let load = &self.load[index];
-        match self.load_options(index).and_then(|options| options.name.as_ref()) {
-            Some(name) => format!("{} {name} via {}", load.workload, load.route),
-            None => load.name(),
+        format!("{} via {}", self.operation_name(index), self.load[index].route)
+    }
+
+    /// The workload of a load, with its own name and its own site if it has them.
+    pub fn operation_name(&self, index: usize) -> String {
+        let mut text = self.load[index].workload.to_string();
+        if let Some(options) = self.load_options(index) {
+            text.extend(options.name.as_ref().map(|name| format!(" {name}")));
+            text.extend(options.from.as_ref().map(|site| format!(" from {site}")));
         }
+        text
     }
 
     /// Whether a run added the load for the requests of an audit log. Its rate is only an average then.

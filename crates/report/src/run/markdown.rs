@@ -1,6 +1,6 @@
 //! The summary of a run for a comment on a pull request. Long lists are cut and say by how much.
 
-use super::sections;
+use super::{sections, sites};
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::SectionKind::Main;
 use crate::document::Shape::Short;
@@ -28,6 +28,7 @@ pub fn markdown(result: &RunResult) -> String {
         banner(result.verdict, labels::verdict_word(result.verdict), Plain.text(&result.scenario), head),
         twin_lines(result.twin.as_ref(), Format::Markdown),
         sections::upgrade(result, ROWS_MAX),
+        sites::section(result, ROWS_MAX),
         sections::alerts(result, ROWS_MAX, ROWS_MAX),
         objectives(result),
         invariants(result),

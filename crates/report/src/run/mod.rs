@@ -7,6 +7,7 @@ mod file_differences;
 mod markdown;
 mod page;
 mod sections;
+mod sites;
 mod terminal;
 
 pub use file_differences::file_with_lines;

@@ -1,6 +1,6 @@
 //! The whole report of a run, as one page.
 
-use super::{charts, environment, file_differences, sections};
+use super::{charts, environment, file_differences, sections, sites};
 use crate::document::ParagraphKind::{Caption, Lead, Normal, Small};
 use crate::document::SectionKind::{Article, Folded, Main, Sub, Unfolded};
 use crate::document::Shape::{Number, Prose, Short};
@@ -78,6 +78,7 @@ fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference],
         sections::facts(result),
         twin_lines(result.twin.as_ref(), Format::Html),
         sections::upgrade(result, usize::MAX),
+        sites::section(result, ROWS_MAX),
         sections::alerts(result, detail.rows, usize::MAX),
         Main.titled(
             "Timeline",

@@ -1,6 +1,6 @@
 //! The result of one run, or of several, for a terminal.
 
-use super::sections;
+use super::{sections, sites};
 use crate::document::ParagraphKind::{Hanging, Lead, Line, Normal};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain, Strong};
@@ -109,6 +109,7 @@ fn head(result: &RunResult) -> Block {
         list(notable::reasons(&reasons, LINES_MAX).map(|reason| Strong.text(reason))),
         more(reasons.len(), LINES_MAX, "reasons in the report"),
         upgrade(result),
+        sites::summary(result).map(|lines| group![Block::Gap, lines]),
         result.twin.as_ref().map(|twin| group![Block::Gap, twin_lines(Some(twin), Format::Terminal)]),
     ];
     banner(result.verdict, labels::verdict_word(result.verdict), title, head)

@@ -9,7 +9,7 @@ use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
-use vaultquake_cluster::backend::{Ability, Cluster, ClusterError, Links};
+use vaultquake_cluster::backend::{Ability, Cluster, ClusterError, ClusterView, Links};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Between, Event, LinkFault, LinkMap, NodeId, ProbeWhen, Role};
@@ -57,7 +57,9 @@ impl JointFault for Link {
             Err(reason) => return untouched(format!("the network was disturbed before the fault: {reason}")),
         };
         let applied = async {
-            let at_ms = set(&context.journal, id, links, &map).await.map_err(|error| error.to_string())?;
+            let at_ms = set(&context.journal, id, links, &context.view, &map)
+                .await
+                .map_err(|error| error.to_string())?;
             let began = Instant::now();
             // A flapping fault must be proven before its first half period is over.
             let rounds = if fault.flap.is_some() { 1 } else { ROUNDS_MAX };
@@ -82,7 +84,7 @@ impl JointFault for Link {
             return Err(FaultError::Failed("this cluster's network is gone".into()));
         };
         let network = Network { context, id, links, between: fault.between };
-        set(&context.journal, id, links, &LinkMap::default()).await?;
+        set(&context.journal, id, links, &context.view, &LinkMap::default()).await?;
         let (seen, _) =
             network.proven(ProbeWhen::After, &LinkMap::default(), &Observations::new(), ROUNDS_MAX).await?;
         let clients = network.clients_see(fault, nodes, true).await?;
@@ -117,11 +119,17 @@ fn parts(parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
 }
 
-/// Sets the state of the network, and writes to the journal when it took effect. Returns that time on the
-/// run's clock.
-async fn set(journal: &Journal, id: &str, links: &dyn Links, map: &LinkMap) -> Result<f64, ClusterError> {
+/// Sets the state of the network, on top of the distances between its sites, and writes to the journal when it
+/// took effect. Returns that time on the run's clock.
+async fn set(
+    journal: &Journal,
+    id: &str,
+    links: &dyn Links,
+    view: &ClusterView,
+    map: &LinkMap,
+) -> Result<f64, ClusterError> {
     let requested_ms = journal.now_ms();
-    let took = links.set(map).await?;
+    let took = links.set(&map.with_delays_of(&view.distances())).await?;
     let at_ms = journal.ms_of(took.at);
     let event = Event::LinksSet {
         fault: id.to_owned(),
@@ -138,6 +146,7 @@ async fn set(journal: &Journal, id: &str, links: &dyn Links, map: &LinkMap) -> R
 fn flap_on(context: &FaultContext, id: &str, map: LinkMap, half: Duration, began: Instant) -> Flapping {
     let cluster = context.cluster.clone();
     let journal = context.journal.clone();
+    let view = context.view.clone();
     let id = id.to_owned();
     let (stop, mut stopped) = oneshot::channel();
     let task = tokio::spawn(async move {
@@ -148,7 +157,7 @@ fn flap_on(context: &FaultContext, id: &str, map: LinkMap, half: Duration, began
                 // A dropped sender also means stop.
                 _ = &mut stopped => return,
             }
-            if let Err(error) = turned(cluster.as_ref(), &journal, &id, map).await {
+            if let Err(error) = turned(cluster.as_ref(), &view, &journal, &id, map).await {
                 journal.write(Event::HarnessError { reason: format!("{id} stopped flapping: {error}") });
                 return;
             }
@@ -157,9 +166,15 @@ fn flap_on(context: &FaultContext, id: &str, map: LinkMap, half: Duration, began
     Flapping { stop, task }
 }
 
-async fn turned(cluster: &dyn Cluster, journal: &Journal, id: &str, map: &LinkMap) -> Result<f64> {
+async fn turned(
+    cluster: &dyn Cluster,
+    view: &ClusterView,
+    journal: &Journal,
+    id: &str,
+    map: &LinkMap,
+) -> Result<f64> {
     let links = cluster.links().ok_or("the network is gone")?;
-    Ok(set(journal, id, links, map).await?)
+    Ok(set(journal, id, links, view, map).await?)
 }
 
 /// The network during one fault.

@@ -14,7 +14,7 @@ use tokio::time::{MissedTickBehavior, interval_at};
 use vaultquake_client::{LoadClient, RawResponse, is_quota_refusal};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_model::record::Journal;
-use vaultquake_model::{Event, NodeId, Role};
+use vaultquake_model::{Event, NodeId, Party, Role};
 
 const EVERY: Duration = Duration::from_millis(20);
 /// The interval while exactly one node leads. A failed request or a changed role ends it at once.
@@ -105,6 +105,9 @@ pub async fn watch(
     let mut sampled_ms = 0.0;
     let mut batch_began = Instant::now();
     let deadline = if view.is_patient() { PATIENT_DEADLINE } else { deadline };
+    // A new connection takes up to four round trips until its first response.
+    let one_way = view.distances().between(&Party::Clients, &Party::Node(view.id(index).clone())).delay;
+    let deadline = deadline + one_way.0 * 2 * 4;
     let mut poller = Poller { client, deadline, leader_due: Instant::now(), is_health_limited: false };
     loop {
         ticks.tick().await;

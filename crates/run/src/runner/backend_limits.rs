@@ -10,6 +10,7 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: No
     storage_setup::refuse_unsupported(scenario, server, nodes)?;
     disk_setup::refuse_unsupported(scenario, nodes)?;
     refuse_on_other_backends(scenario, nodes)?;
+    refuse_sites(scenario, nodes)?;
     membership::check_storage(scenario)
 }
 
@@ -71,6 +72,24 @@ pub fn first_lacking(scenario: &Scenario, lacks: impl Fn(Ability) -> Option<Stri
             Some(format!("`{}` needs to {}: {}", step.fault, ability.name(), lacks(ability)?))
         })
     })
+}
+
+fn refuse_sites(scenario: &Scenario, nodes: Nodes) -> Result<(), RunError> {
+    let (backend, is_attached) = match nodes {
+        Nodes::Processes | Nodes::Copies => ("process", false),
+        Nodes::Containers => ("docker", false),
+        Nodes::Attached => ("attach", true),
+    };
+    let has_programs = scenario.runs_programs() || !scenario.deployment.client_path.is_empty();
+    let what = if is_attached && scenario.deployment.sites.is_some() {
+        "a cluster that exists has its own distances; remove `sites`, or use --backend process"
+    } else if has_programs && scenario.has_clients_in_several_sites() {
+        "with a balancer, an Agent or a program, all clients are in one site; remove `from`, and name that \
+         site as `clients` in `sites`"
+    } else {
+        return Ok(());
+    };
+    Err(RunError::Unsupported { backend, what: what.to_owned() })
 }
 
 fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), RunError> {

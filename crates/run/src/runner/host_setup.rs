@@ -1,7 +1,7 @@
 //! Moves the nodes of a run to hosts of their own, where they run the user's files.
 
 use super::RunError;
-use crate::fault::link_needs;
+use super::distances::link_needs;
 use crate::site::{Account, HostedNodes, Services, Site};
 use std::path::Path;
 use vaultquake_client::Client;
@@ -44,13 +44,10 @@ pub(super) async fn place(
         let nodes =
             HostedNodes::place(cluster, site, scenario, services, &small_disks, server.is_vault()).await?;
         crate::client_path::name_balanced_hosts(&nodes, scenario)?;
-        if link_needs(&scenario.timeline) != LinkNeeds::default() {
+        if link_needs(scenario) != LinkNeeds::default() {
             let controller = cluster.start_link_agents().await?;
-            if scenario
-                .timeline
-                .iter()
-                .any(|step| crate::fault::of_step(step).needs().contains(&Ability::SlowPeers))
-            {
+            let slows_links = |step| crate::fault::of_step(step).needs().contains(&Ability::SlowPeers);
+            if scenario.deployment.sites.is_some() || scenario.timeline.iter().any(slows_links) {
                 controller.holds().await?;
             }
         }

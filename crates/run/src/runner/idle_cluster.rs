@@ -40,6 +40,7 @@ impl IdleCluster {
         let journal = Journal::create(&folder.journal(), Instant::now())?;
         let access = testbed.bring_cluster_up(scenario, &journal, progress).await?;
         let cluster = testbed.cluster.as_ref();
+        super::distances::put_in_force(scenario, cluster).await.map_err(setup_failed)?;
         let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&access.root_token);
         membership::configure_autopilot(scenario, &operator).await?;
         let plan = KeyspacePlan { shared: 0, cas: 0 };

@@ -33,6 +33,7 @@ mod collect_evidence;
 
 mod copy_inspection;
 mod disk_setup;
+mod distances;
 mod file_scan;
 mod fill;
 mod hook_preflight;

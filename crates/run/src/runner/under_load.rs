@@ -3,6 +3,7 @@
 use super::abort_monitor::watch_for_abort;
 use super::before_upgrade::BeforeUpgrade;
 use super::collect_evidence::{Collecting, read_configuration, with_hang_limits};
+use super::distances::{self, Distances};
 use super::housekeeping::{Housekeeping, LongRun};
 use super::load_plan::{database_plan, program_plan, service_clients};
 use super::pre_upgrade_snapshot::snapshot_first;
@@ -30,7 +31,7 @@ use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::services::Database;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::error::Result;
-use vaultquake_model::{Event, FaultKind, InvariantId, Phase, Step, Versions};
+use vaultquake_model::{Event, FaultKind, InvariantId, Phase, ProbeWhen, Step, Versions};
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);
@@ -78,6 +79,11 @@ impl Run<'_> {
             () = stop.asked() => return Ok(()),
         };
         super::disk_setup::sync(cluster.as_ref()).await?;
+        let distances = Distances::start(scenario, cluster.as_ref()).await.map_err(setup_failed)?;
+        if let Some(distances) = &distances {
+            distances.place_loads(&engine, plan.loads.len()).map_err(setup_failed)?;
+            distances.measure(ProbeWhen::Before, &view.running(), journal).await.map_err(setup_failed)?;
+        }
         let (nodes, load_clients) = with_hang_limits(cluster.nodes())?;
         let alerts = alerts::watch(self, &view, &access.root_token).await?;
         let (remote, _commands) = remote_runners(&request.backend, &engine, &plan, folder).await?;
@@ -102,6 +108,12 @@ impl Run<'_> {
         });
         let snapshot = faults.with_probes(phases).await;
         path.finish(scenario.recovery.within.0, stop.asked(), journal).await;
+        if let Some(distances) = &distances
+            && let Some(Err(error)) =
+                stop.race(distances.measure(ProbeWhen::After, &view.running(), journal)).await
+        {
+            journal.write(Event::HarnessError { reason: format!("the sites did not stay apart: {error}") });
+        }
 
         if let Some(alerts) = alerts {
             alerts.end(journal).await;
@@ -168,6 +180,7 @@ impl Run<'_> {
         let Self { request, journal, testbed, .. } = *self;
         let cluster = &testbed.cluster;
         let view = Arc::new(membership::first_view(&request.scenario, cluster.as_ref()));
+        view.note_distances(distances::link_map(&request.scenario, cluster.as_ref()));
         if self.is_rehearsal() {
             view.use_long_timeouts();
         }

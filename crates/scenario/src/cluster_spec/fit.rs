@@ -124,7 +124,24 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     }
     promise(cluster, scenario, is_built_in);
     allow_time(cluster, twin.unseal_takes.unwrap_or_default(), scenario, is_built_in);
+    if is_built_in {
+        lose_the_leaders_site(scenario);
+    }
     cluster.voters.map_or(Ok(()), |voters| end_dead_voters(voters, scenario))
+}
+
+/// A built-in scenario kills a minority in place of a zone. Where the sites are known, that of the first
+/// leader is lost, however many nodes it has.
+fn lose_the_leaders_site(scenario: &mut Scenario) {
+    let Some(sites) = &scenario.deployment.sites else { return };
+    let Some(nodes) = sites.members.values().find(|nodes| nodes.contains(&NodeId::new("n1"))) else { return };
+    let site = match &nodes[..] {
+        [only] => Target::Node(only.clone()),
+        several => Target::Several(several.iter().cloned().map(Target::Node).collect()),
+    };
+    for step in scenario.timeline.iter_mut().filter(|step| step.target == Target::Minority) {
+        step.target = site.clone();
+    }
 }
 
 /// Vault seals a follower only by a restart, after which one with auto-unseal opens again. Such a draw would

@@ -12,7 +12,7 @@ pub(crate) use fit::{fit_blueprint, fit_scenario};
 use std::path::PathBuf;
 use vaultquake_model::{
     AuditDevice, Autopilot, BalancerKind, Bound, Comparison, Fill, NodeHost, Objective, ServerConfig, Span,
-    TrafficSource, TwinSettings, Unit,
+    StatedSites, TrafficSource, TwinSettings, Unit,
 };
 
 /// A part that is absent is left to the scenario.
@@ -29,6 +29,8 @@ pub struct ClusterSpec {
     pub config: Option<ServerConfig>,
     /// The files of each node, those of dead voters last.
     pub hosts: Vec<NodeHost>,
+    /// The nodes are named by their ids.
+    pub sites: Option<StatedSites>,
     /// Whether the team has chosen rewritten files.
     pub is_rewritten: bool,
     pub autopilot: Autopilot,

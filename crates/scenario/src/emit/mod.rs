@@ -15,7 +15,7 @@ use serde_json::json;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     Action, ActionKind, Assertion, Blueprint, NodeHost, Objective, RatePlan, Recovery, Scenario, SealKind,
-    Span, bail,
+    Sites, Span, bail,
 };
 
 /// The text of a file that describes this scenario. `blueprint_beside` is the path of the blueprint's file
@@ -95,6 +95,7 @@ fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
     let named = if of_built_in.is_some() { &blueprint.name } else { blueprint_beside };
     let mut file = map! { "name" => scenario.name, "summary" => scenario.summary, "blueprint" => named };
     set_overrides(&mut file, scenario);
+    file.merge(map! { "sites" => deployment.sites.as_ref().map(Sites::to_json) });
     file.merge(map! {
         "audit" => Some(&blueprint.audit).filter(|own| of_built_in.as_ref() != Some(own)),
         "postgresql" => deployment.asynchronous_commit.then(|| json!({ "synchronous_commit": "off" })),
@@ -161,7 +162,7 @@ pub(crate) fn load(scenario: &Scenario, index: usize) -> Result<Node> {
     let mut line = map! {
         "workload" => load.workload, "route" => load.route, "rate" => rate,
         "arrivals" => changed(load.arrivals), "connections" => changed(load.connections),
-        "name" => options.name, "size" => options.size, "token_ttl" => options.token_ttl,
+        "from" => options.from, "name" => options.name, "size" => options.size, "token_ttl" => options.token_ttl,
     };
     let Some(request) = options.request else { return Ok(line) };
     if request.is_redacted {

@@ -54,6 +54,11 @@ pub(super) struct RawScenario {
     /// Number of nodes, if it differs from the blueprint. Reports show both. An attached cluster keeps its nodes.
     #[schemars(with = "Option<u8>", extend("enum" = [1, 3, 5, 7]))]
     pub nodes: Option<Text>,
+    /// The nodes of each site, the `round_trip` between sites, and the site of the `clients`, such as
+    /// `{ east: [n1, n2], west: [n3], round_trip: 18ms }`. The delays hold for the whole run. A site is a target of faults.
+    #[serde(default)]
+    #[schemars(with = "Option<SitesText>")]
+    pub sites: Option<Spanned<serde_json::Value>>,
     /// Your own objectives. They replace those of the blueprint with the same id; reports show both.
     #[schemars(length(min = 1))]
     pub objectives: Option<Spanned<Vec<RawObjective>>>,
@@ -239,6 +244,8 @@ pub(super) struct RawLoad {
     /// or `service:ID` of a balancer or a client.
     #[schemars(with = "RouteText")]
     pub route: Text,
+    /// The site from which the requests are sent. Defaults to `clients` of `sites`, and else to the site of `n1`.
+    pub from: Option<Text>,
     /// A fixed request rate, or a ramp.
     pub rate: Spanned<RawRate>,
     /// `constant` (equal intervals between requests) or `poisson` (random intervals, as from independent clients). Defaults

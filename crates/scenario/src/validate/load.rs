@@ -76,7 +76,10 @@ fn check_requests(
             }
             continue;
         };
-        if let Some(earlier) = named.insert((load.workload, &load.route, &options.name), line.referenced) {
+        let site = line.value.from.as_ref().map(|site| &site.value);
+        if let Some(earlier) =
+            named.insert((load.workload, &load.route, &options.name, site), line.referenced)
+        {
             let message = format!("`{}` via `{}` appears twice", load.workload, load.route);
             checker.error(line, message, format!("give it another `name` than line {}", earlier.line()));
         }
@@ -260,14 +263,15 @@ fn stages(from: Rate, to: Rate, growth: Growth) -> Vec<Rate> {
 }
 
 fn no_line_twice(checker: &mut ErrorCollector, lines: &[Spanned<RawLoad>]) {
-    let mut first: HashMap<(&str, &str), Location> = HashMap::new();
+    let mut first: HashMap<(&str, &str, Option<&str>), Location> = HashMap::new();
     // Requests have names, and are compared once their workloads are known.
     for line in lines.iter().filter(|line| line.value.path.is_none()) {
         let workload = line.value.workload.value.as_str();
         let route = line.value.route.value.as_str();
         // In one mount, the names of both KV versions mean the same.
         let what = workload.strip_prefix("kv1.").or(workload.strip_prefix("kv2.")).unwrap_or(workload);
-        if let Some(earlier) = first.insert((what, route), line.referenced) {
+        let site = line.value.from.as_ref().map(|site| site.value.as_str());
+        if let Some(earlier) = first.insert((what, route, site), line.referenced) {
             checker.error(
                 line,
                 format!("`{}` via `{}` appears twice", shorten(workload), shorten(route)),

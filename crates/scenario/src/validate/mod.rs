@@ -30,6 +30,7 @@ pub(crate) mod resource_fault;
 pub(crate) mod rule;
 pub(crate) mod seal;
 pub(crate) mod service_level;
+pub(crate) mod sites;
 pub(crate) mod storage;
 pub(crate) mod target;
 pub(crate) mod timeline;

@@ -47,6 +47,7 @@ pub(super) fn check(
     Some(LoadOptions {
         load: index,
         name: name?,
+        from: None,
         size: size?,
         token_ttl: token_ttl?,
         request: Some(request?),

@@ -2,7 +2,7 @@
 
 use super::preparation::{absolute, open_collector, reserve_collector};
 use super::{Origin, Preparation, Prepared, RunDatabase, Startup};
-use crate::fault::link_needs;
+use crate::runner::distances::link_needs;
 use crate::runner::run_error::{RunError, setup_failed};
 use crate::runner::seal_setup::SealSetup;
 use async_trait::async_trait;
@@ -42,7 +42,7 @@ pub(super) async fn prepare(
         lock: absolute(folder.lock())?,
         image: images.first,
         upgrade_to: images.upgrade_to,
-        links: link_needs(&scenario.timeline),
+        links: link_needs(scenario),
     };
     let cluster = backend.prepare(&setup, plan).await.map_err(setup_failed)?;
 

@@ -2,7 +2,8 @@
 
 use super::preparation::{open_collector, reserve_collector};
 use super::{Origin, Preparation, Prepared, Startup};
-use crate::fault::{OtherCluster, link_needs};
+use crate::fault::OtherCluster;
+use crate::runner::distances::link_needs;
 use crate::runner::run_error::{RunError, setup_failed};
 use crate::runner::seal_setup::SealSetup;
 use crate::runner::{host_setup, other_cluster, storage_setup};
@@ -71,7 +72,7 @@ pub(super) async fn prepare_nodes(
     tuning.storage_addresses = storage.as_ref().map(StorageServer::addresses).unwrap_or_default();
     let has_hosts = scenario.deployment.hosts.are_used();
     // Hosts have packet rules in place of proxies.
-    let proxies = if has_hosts { LinkNeeds::default() } else { link_needs(&scenario.timeline) };
+    let proxies = if has_hosts { LinkNeeds::default() } else { link_needs(scenario) };
     let setup = preparation.node_setup(&tuning, &folders, &seal, collector.as_ref());
     let (cluster, ports) = setup.processes(binary, upgrade_to, proxies).map_err(setup_failed)?;
     let mut cluster = cluster.stored_in(storage);
