@@ -36,6 +36,10 @@ impl Tools for AllTools {
         server_image::in_containers(choice, progress)
     }
 
+    fn lacks_container_engine(&self) -> Option<String> {
+        server_image::lacks_engine()
+    }
+
     fn run_on_containers(&self, run: PendingRun<'_>) -> Result<(), RunError> {
         runner_container::run_beside_nodes(run)
     }

@@ -51,6 +51,11 @@ pub fn in_containers(
     Ok(ServerUnderTest::new(backend, image.server, overrides, program))
 }
 
+/// Why no container can be started, and how to change that.
+pub fn lacks_engine() -> Option<String> {
+    wait(async { Ok(Engine::connect().await?) }).err().map(|error| error.why)
+}
+
 /// Builds the image of a binary, unless the engine already has it.
 pub fn image_of(binary: &ServerBinary, progress: &mut dyn FnMut(&str)) -> Result<ServerImage, CommandError> {
     let program = binary.product.binary().to_owned();

@@ -14,8 +14,9 @@ use crate::progress_output::Console;
 use crate::resolve_server::resolve_server;
 use crate::resolve_twin::resolve_twin;
 use crate::server_under_test::ServerUnderTest;
+use crate::show_plan::RunPlan;
 use crate::snapshot_sandbox::SnapshotSandbox;
-use crate::twin_of_run::{TwinOfRun, show_plan};
+use crate::twin_of_run::TwinOfRun;
 use crate::upgrade_versions::resolve_versions;
 use crate::writable_folders::check_out;
 use crate::{storage, suite};
@@ -85,7 +86,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         twin.fit(&mut planned.scenario, backend)
     })?;
     if options.plan {
-        return Ok(show_plan(planned.iter().map(|planned| (planned, backend == SuiteBackend::Process))));
+        return Ok(plan_of(&planned, backend, options.repeat).show());
     }
     check_out(&options.out).map_err(CommandError::setup)?;
     let servers = find_requirements(options, &mut planned, &terminal)?;
@@ -113,6 +114,12 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         return Err(nothing_judged(false));
     }
     Ok(Exit::worst(exits))
+}
+
+fn plan_of(planned: &[LoadedScenario], backend: SuiteBackend, repeat: u16) -> RunPlan<'_> {
+    let runs: Vec<_> = (0..repeat).flat_map(|_| planned.iter().map(|planned| (planned, backend))).collect();
+    let takes = runs.iter().map(|(planned, _)| estimated_duration(&planned.scenario, backend).0).sum();
+    RunPlan { runs, takes, time_limit: None, promises: Vec::new(), left_out: Vec::new() }
 }
 
 /// Applies `--shard`.

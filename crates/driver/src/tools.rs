@@ -28,6 +28,9 @@ pub trait Tools: Sync {
         progress: &mut dyn FnMut(&str),
     ) -> Result<ServerUnderTest, CommandError>;
 
+    /// Why no container can be started, and how to change that.
+    fn lacks_container_engine(&self) -> Option<String>;
+
     /// Runs a scenario whose nodes are containers, in a runner container if they need one.
     fn run_on_containers(&self, run: PendingRun<'_>) -> Result<(), RunError>;
 

@@ -2,15 +2,10 @@
 
 use crate::cluster_description::ClusterDescription;
 use crate::error::{CommandError, usage};
-use crate::exit::Exit;
-use crate::frontend::{outln, print_json, wants_colour};
-use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions};
 use crate::shell::shell_quote;
 use crate::snapshot_sandbox::SnapshotSandbox;
-use serde_json::json;
 use std::sync::Arc;
-use vaultquake_report as report;
 
 pub struct TwinOfRun {
     /// The options, with the server and the files that the twin's sources name.
@@ -77,29 +72,6 @@ fn check_audit_logs(options: &RunOptions) -> Result<(), CommandError> {
         (_, Some(_)) => return Ok(()),
     };
     Err(usage(format!("--audit-log: {reason}; or {mix}")))
-}
-
-/// For `--plan`. Each scenario comes with whether its nodes are processes. Those with the same twin are
-/// listed together.
-pub(crate) fn show_plan<'s>(scenarios: impl Iterator<Item = (&'s LoadedScenario, bool)>) -> Exit {
-    let mut groups = Vec::<(_, Vec<&str>)>::new();
-    for (LoadedScenario { scenario, twin, .. }, has_processes) in scenarios {
-        let mut placed = scenario.clone();
-        twin.place(&mut placed, has_processes, &twin.named_server());
-        let provenance = placed.deployment.provenance.unwrap_or_default();
-        match groups.iter_mut().find(|(other, _)| *other == provenance) {
-            Some((_, names)) if names.last() == Some(&&*scenario.name) => {}
-            Some((_, names)) => names.push(&scenario.name),
-            None => groups.push((provenance, vec![&scenario.name])),
-        }
-    }
-    for (twin, names) in &groups {
-        outln!("Would run: {}\n{}", names.join(", "), report::twin_terminal(twin, wants_colour()));
-    }
-    print_json(
-        &groups.iter().map(|(twin, names)| json!({ "scenarios": names, "twin": twin })).collect::<Vec<_>>(),
-    );
-    if groups.is_empty() { Exit::Inconclusive } else { Exit::Pass }
 }
 
 #[cfg(test)]

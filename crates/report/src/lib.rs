@@ -14,6 +14,7 @@ mod labels;
 mod network;
 mod notable;
 pub mod number_format;
+mod plan;
 mod rehearsal;
 mod result_rows;
 mod run;
@@ -33,6 +34,7 @@ pub use compare::{comparison, spreads};
 pub use excuses::excuses_section;
 pub use junit::{Check, junit, junit_of_checks};
 pub use labels::verdict_word;
+pub use plan::{PlanSummary, left_out_terminal, plan_terminal};
 pub use rehearsal::{
     calendar_html, calendar_ics, calendar_junit, calendar_markdown, calendar_terminal, copy_html,
     copy_markdown, copy_terminal, migration_html, migration_junit, migration_markdown, migration_terminal,

@@ -1,13 +1,14 @@
 //! The runs of one night together: as a comment on a pull request, for a terminal, and at the top of an index
 //! page. Each run has its own report.
 
-use crate::document::ParagraphKind::{CutLine, Lead, Line, Normal, Small};
+use crate::document::ParagraphKind::{CutLine, Hanging, Lead, Line, Normal, Small};
 use crate::document::SectionKind::{Folded, Main, Unfolded};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{
     self, Block, Format, Layout, Span, Table, Text, banner, each, group, icon, indented, list, more, row,
 };
+use crate::plan::{NAMES_MAX, by_cause};
 use crate::styled_labels::badge;
 use crate::{labels, number_format, result_rows, slo, summary_sentence};
 use std::fmt::Write;
@@ -141,16 +142,11 @@ fn headline(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> S
 }
 
 /// Grouped by reason. Reasons that somebody can change come first.
-fn left_out(report: &SuiteReport) -> Vec<(LeftOutFor, Vec<&LeftOut>)> {
+pub(crate) fn by_reason(left_out: &[LeftOut]) -> Vec<(LeftOutFor, Vec<&LeftOut>)> {
     use LeftOutFor::{Budget, Interrupted, NotReached, Rotation, Skipped, Unsupported};
     let reasons = [Budget, Skipped, Interrupted, NotReached, Unsupported, Rotation];
-    let with = |reason| report.left_out.iter().filter(|left| left.reason == reason).collect::<Vec<_>>();
+    let with = |reason| left_out.iter().filter(|left| left.reason == reason).collect::<Vec<_>>();
     reasons.map(|reason| (reason, with(reason))).into_iter().filter(|(_, left)| !left.is_empty()).collect()
-}
-
-/// Leaves out the reason if the heading gives it.
-fn line(left: &LeftOut) -> String {
-    if left.why.is_empty() { left.item.to_string() } else { format!("{}: {}", left.item, left.why) }
 }
 
 /// Short GitHub-flavoured Markdown: the headline, a table, and the scenarios that did not run. It always fits
@@ -200,11 +196,12 @@ fn table(runs: &[&SuiteRun]) -> Table {
 }
 
 fn not_run(report: &SuiteReport, most: usize) -> Block {
-    each(left_out(report), |(reason, left)| {
+    each(by_reason(&report.left_out), |(reason, left)| {
         // Scenarios of other nights are left out on purpose, so their list is folded.
         let fold = if reason == LeftOutFor::Rotation { Folded } else { Unfolded };
-        let lines = list(left.iter().take(most).map(|left| Muted.text(line(left))));
-        let body = group![lines, more(left.len(), most, "in suite.json")];
+        let causes = by_cause(&left, most);
+        let lines = list(causes.iter().take(most).map(|line| Muted.text(line)));
+        let body = group![lines, more(causes.len(), most, "in suite.json")];
         fold.titled(format!("Not run, {}: {}", reason.words(), left.len()), body)
     })
 }
@@ -226,9 +223,9 @@ pub fn shards_terminal(
         let word = Badge(run.verdict.unwrap_or(Verdict::Fail)).text(format!("{:<12}", word(run)));
         CutLine.text(word + format!("  {}  {}", run.item, run.said))
     });
-    let not_run = each(left_out(report), |(reason, left)| {
+    let not_run = each(by_reason(&report.left_out), |(reason, left)| {
         let heading = Line.text(format!("not run, {}: {}", reason.words(), left.len()));
-        let lines = indented(2, each(left, |left| CutLine.text(line(left))));
+        let lines = indented(2, each(by_cause(&left, NAMES_MAX), |line| Hanging.text(line)));
         group![heading, (reason != LeftOutFor::Rotation).then_some(lines)]
     });
     let verdict = Line.text(headline(report, shards, slo));

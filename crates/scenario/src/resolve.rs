@@ -189,6 +189,7 @@ fn check(
     let has_only_loads = !features.runs_applications && !features.runs_clients;
     let known_load = if has_only_loads { load.as_deref() } else { None };
     let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), known_load);
+    certificate::need_tls(checker, blueprint.as_ref(), config.as_ref().and_then(Option::as_ref), raw);
     check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
     let expect = expect::check(checker, &raw.expect, &features);
     let own_expectations =
@@ -291,7 +292,7 @@ fn changes_settings(actions: &[Action]) -> bool {
     actions.iter().any(|action| matches!(action.deed, ActionKind::Settings(_)))
 }
 
-/// Checks that the blueprint has the database, TLS, seal and audit devices that the steps need.
+/// Checks that the blueprint has the database, seal and audit devices that the steps need.
 fn check_steps_fit(
     checker: &mut ErrorCollector,
     raw: &RawScenario,
@@ -300,7 +301,6 @@ fn check_steps_fit(
     knows_audit: bool,
 ) {
     database::needs_one(checker, blueprint, raw);
-    certificate::need_tls(checker, blueprint, raw);
     // If the seal is unknown, the steps cannot be checked against it.
     let seal = if knows_seal { blueprint.map(|blueprint| blueprint.seal.kind) } else { None };
     seal::fits(checker, seal, raw);

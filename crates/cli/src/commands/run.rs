@@ -48,6 +48,12 @@ pub fn run(args: RunOptions) -> Exit {
             );
             Exit::Usage
         }
+        Backend::Attach | Backend::Kubernetes if options.plan => {
+            errln!(
+                "vaultquake: --plan is for new nodes; `vaultquake validate SCENARIO` shows the steps of a run"
+            );
+            Exit::Usage
+        }
         Backend::Attach | Backend::Kubernetes if options.shard.is_some() => {
             errln!("vaultquake: shards would disturb the same cluster at once: remove --shard or --backend");
             Exit::Usage

@@ -27,8 +27,8 @@ pub struct RunOptions {
     pub cluster: Option<PathBuf>,
     #[command(flatten)]
     pub like: LikeOptions,
-    /// For --like: show what the twin is made of, and which scenarios fit it; start nothing
-    #[arg(long, requires = "like")]
+    /// Show what would run, on which twin and for how long; start nothing
+    #[arg(long)]
     pub plan: bool,
     /// For a suite with --like: the files before a change. Their twin takes turns with yours in the suite's
     /// first group

@@ -12,6 +12,7 @@ mod history;
 mod launcher;
 mod plan;
 mod queue;
+mod requirements;
 mod runner;
 mod shards;
 mod terms;
@@ -21,24 +22,27 @@ pub use shards::Merged;
 use crate::accept_file::{AcceptFile, today};
 use crate::error::{CommandError, usage};
 use crate::exit::Exit;
-use crate::frontend::{errln, outln};
+use crate::frontend::errln;
 use crate::interrupts::Interrupts;
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, RunOptions, Shard};
 use crate::progress_output::Console;
 use crate::resolve_twin::resolve_twin;
-use crate::twin_of_run::{TwinOfRun, show_plan};
+use crate::show_plan::RunPlan;
+use crate::twin_of_run::TwinOfRun;
 use crate::writable_folders::check_out;
 use baseline::{Baseline, TrackedFiles};
 use history::HistoryFile;
 use launcher::{Launcher, put_on_twin};
-use plan::{LoadedSuite, Night, Plan};
+use plan::{LoadedSuite, Night, Plan, SuiteEntry};
+use requirements::{Machine, RequirementChecks};
 use runner::SuiteRunner;
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
 use vaultquake_model::error::Result;
-use vaultquake_model::{FailOn, LeftOut, LeftOutFor, Product, Span, SuiteBackend, counted};
+use vaultquake_model::{FailOn, LeftOut, LeftOutFor, Objective, Product, Span, counted};
+use vaultquake_report as report;
 use vaultquake_scenario::plan::{Detail, section};
 use vaultquake_scenario::{SUITE_TIME_MAX, is_suite, shipped_name};
 
@@ -96,7 +100,9 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
         Some(Baseline::read(typed.against.clone(), typed, &terminal, &interrupts))
     };
     let mut baseline = against.transpose()?.map(|earlier| earlier.with_edits_of(&cluster));
-    let mut plan = plan_for(&cluster, suite, is_built_in, &terminal).map_err(usage)?;
+    let mut plan = plan_for(&cluster, suite, is_built_in).map_err(usage)?;
+    let checks = if typed.plan && !is_built_in { RequirementChecks::Skip } else { RequirementChecks::Run };
+    Machine::new(checks).leave_out_what_cannot_run(&mut plan);
     plan.suite.within = within.unwrap_or(plan.suite.within);
     // Copies can be large, and their sandboxes do not know of each other.
     plan.policy.is_parallel =
@@ -110,21 +116,9 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let mut terms = terms::terms(&plan, &cluster, accepted.checks, is_built_in);
     terms.edits = accepted.ended;
     if typed.plan {
-        for promise in &terms.promises {
-            outln!("Promise: {} {} ({})", promise.id, promise.target, promise.source);
-        }
-        let (in_time, late, takes) = plan.estimated_schedule();
-        outln!(
-            "The time limit of {} has room for {} of {} runs, which take about {}.\n",
-            plan.suite.within,
-            in_time.len(),
-            in_time.len() + late.len(),
-            rounded(takes)
-        );
-        return Ok(show_plan(
-            in_time.iter().map(|(_, entry)| (&entry.planned, entry.item.backend == SuiteBackend::Process)),
-        ));
+        return Ok(show_plan(&plan, terms.promises));
     }
+    report::left_out_terminal(&plan.left_out, false).lines().for_each(|line| terminal.line(line));
     let _lock = terminal.lock_machine()?;
     let history = HistoryFile::read(&typed.out, history_key(&plan, &cluster)).map_err(CommandError::setup)?;
     terms.needs_comparison = baseline.is_some();
@@ -141,6 +135,20 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     Ok(runner.end())
 }
 
+fn show_plan(plan: &Plan, promises: Vec<Objective>) -> Exit {
+    let (in_time, late, takes) = plan.estimated_schedule();
+    let too_late =
+        |entry: SuiteEntry| LeftOut { item: entry.item, reason: LeftOutFor::Budget, why: String::new() };
+    RunPlan {
+        runs: in_time.iter().map(|(_, entry)| (&entry.planned, entry.item.backend)).collect(),
+        takes,
+        time_limit: Some(plan.suite.within),
+        promises,
+        left_out: plan.left_out.iter().cloned().chain(late.into_iter().map(too_late)).collect(),
+    }
+    .show()
+}
+
 fn history_key(plan: &Plan, TwinOfRun { options, twin, .. }: &TwinOfRun) -> String {
     let shard = plan.split.as_ref().map(|split| split.for_report().label);
     let names =
@@ -149,12 +157,7 @@ fn history_key(plan: &Plan, TwinOfRun { options, twin, .. }: &TwinOfRun) -> Stri
 }
 
 /// The versions that the built-in suite names are those of OpenBao, and give way to the user's.
-fn plan_for(
-    cluster: &TwinOfRun,
-    mut suite: LoadedSuite,
-    is_built_in: bool,
-    terminal: &Console,
-) -> Result<Plan> {
+fn plan_for(cluster: &TwinOfRun, mut suite: LoadedSuite, is_built_in: bool) -> Result<Plan> {
     let TwinOfRun { options, twin, .. } = cluster;
     let product = options.server.product();
     if is_built_in {
@@ -168,7 +171,6 @@ fn plan_for(
         let Err(error) = put_on_twin(entry, twin) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
             let reason = LeftOutFor::Unsupported;
-            terminal.line(&format!("not run: {}: {}: {error}", entry.item, reason.words()));
             plan.left_out.push(LeftOut { item: entry.item.clone(), reason, why: error.into() });
         }
         false

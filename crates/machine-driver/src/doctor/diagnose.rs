@@ -243,6 +243,20 @@ pub(super) fn hosts(lacks: Option<String>) -> Diagnosis {
     }
 }
 
+pub(super) fn haproxy(found: Option<std::path::PathBuf>) -> Diagnosis {
+    const NAME: &str = "HAProxy";
+    match found {
+        Some(at) => {
+            works(NAME, format!("at {}, for twins with a balancer or a Kubernetes service", at.display()))
+        }
+        None => missing(
+            NAME,
+            "none; a twin with a balancer or a Kubernetes service cannot run",
+            "install it (Debian: apt install haproxy)",
+        ),
+    }
+}
+
 pub(super) fn loop_disks(lacks: Option<String>) -> Diagnosis {
     const NAME: &str = "loop devices";
     match lacks {

@@ -16,6 +16,7 @@ pub use render::render;
 use std::path::Path;
 use vaultquake_cluster::machine::{lacks_loop_disks, process_clock};
 use vaultquake_cluster::server::ProvisionOptions;
+use vaultquake_driver::client_programs::SearchPath;
 
 /// Examines this machine. Takes about a second and changes nothing. `reports` is the folder for run folders.
 pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
@@ -24,6 +25,7 @@ pub fn examine(options: &ProvisionOptions, reports: &Path) -> Vec<Diagnosis> {
     all.insert(position, diagnose::consul(vaultquake_cluster::services::find_consul()));
     let index = all.iter().position(|seen| seen.name == diagnose::PAUSING).map_or(0, |index| index + 1);
     all.insert(index, diagnose::hosts(vaultquake_cluster::hosts::lacks_namespaces()));
+    all.insert(index + 1, diagnose::haproxy(SearchPath::of_this_machine().find("haproxy")));
     all.insert(index, diagnose::loop_disks(lacks_loop_disks()));
     if all.iter().any(|seen| seen.name == diagnose::DOCKER && seen.state == State::Works) {
         engine_limits::add(&mut all, index);
