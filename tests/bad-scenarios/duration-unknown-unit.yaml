@@ -6,7 +6,7 @@ load:
   - { workload: kv2.write, route: leader, rate: 20/s }
 steady: 10s
 timeline:
-  - { at: 0s, kill: leader, heal_after: 15 seconds }
+  - { at: 0s, kill: leader, heal_after: 15 moments }
 recovery: { within: 60s }
 expect: [failover.mttr, no-lost-writes]
 tags: [ci]

@@ -22,7 +22,14 @@ pub struct ByteCount(pub u64);
 #[error("{0}")]
 pub struct QuantityError(pub String);
 
-const UNITS_MS: [(&str, f64); 5] = [("ms", 1.0), ("s", 1e3), ("m", 60e3), ("h", 3.6e6), ("d", 86.4e6)];
+/// The spellings of each unit of time, and its length in milliseconds.
+const UNITS_MS: [(&[&str], f64); 5] = [
+    (&["ms", "msec", "millisecond", "milliseconds"], 1.0),
+    (&["s", "sec", "secs", "second", "seconds"], 1e3),
+    (&["m", "min", "mins", "minute", "minutes"], 60e3),
+    (&["h", "hr", "hrs", "hour", "hours"], 3.6e6),
+    (&["d", "day", "days"], 86.4e6),
+];
 /// Ten years. Anything longer is a typing mistake, and the limit keeps all arithmetic far from overflow.
 const LONGEST_MS: f64 = 3650.0 * 86.4e6;
 /// Anything slower is a typing mistake too: no run is long enough for a second request.
@@ -45,6 +52,11 @@ impl Span {
     pub fn as_us(self) -> u64 {
         self.0.as_micros() as u64
     }
+}
+
+/// The length of a unit of time in milliseconds.
+pub(crate) fn unit_ms(spelling: &str) -> Option<f64> {
+    UNITS_MS.iter().find(|(spellings, _)| spellings.contains(&spelling)).map(|(_, ms)| *ms)
 }
 
 /// The number at the beginning of a text, and what follows it.
@@ -78,7 +90,7 @@ impl FromStr for Span {
             let letters = rest.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(rest.len());
             let unit = &rest[..letters];
             rest = rest[letters..].trim_start();
-            let (_, unit_ms) = UNITS_MS.iter().find(|(name, _)| *name == unit).ok_or_else(|| {
+            let unit_ms = unit_ms(unit).ok_or_else(|| {
                 wrong(if unit.is_empty() {
                     "the unit is missing"
                 } else {
@@ -96,6 +108,14 @@ impl FromStr for Span {
 
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        // Short delays and latencies are written with a fraction, such as `1.5ms`.
+        let nanoseconds = self.0.subsec_nanos();
+        if self.0.as_secs() == 0
+            && nanoseconds.is_multiple_of(1_000)
+            && !nanoseconds.is_multiple_of(1_000_000)
+        {
+            return f.pad(&format!("{}ms", f64::from(nanoseconds) / 1e6));
+        }
         let mut ms = self.0.as_millis() as u64;
         if ms == 0 {
             return f.pad("0s");
@@ -120,9 +140,9 @@ impl FromStr for Rate {
         };
         let (number, unit) = text.trim().split_once('/').ok_or_else(|| wrong("`/s` is missing"))?;
         let number: f64 = number.trim().parse().map_err(|_| wrong("a number is expected before `/`"))?;
-        let per_second = match unit.trim() {
-            "s" => number,
-            "m" => number / 60.0,
+        let per_second = match unit_ms(unit.trim()) {
+            Some(1e3) => number,
+            Some(60e3) => number / 60.0,
             _ => return Err(wrong("the unit is not `/s` or `/m`")),
         };
         if !(SLOWEST_PER_S..=FASTEST_PER_S).contains(&per_second) {
@@ -217,15 +237,28 @@ mod tests {
             ("1h", 3_600_000),
             ("0s", 0),
             ("1.5s", 1500),
+            ("30 sec", 30_000),
+            ("1 min 30 seconds", 90_000),
+            ("2 days", 172_800_000),
         ] {
             assert_eq!(text.parse::<Span>().unwrap(), Span::from_ms(ms), "{text}");
         }
         assert_eq!(Span::from_ms(90_250).to_string(), "1m30s250ms");
+        assert_eq!("0.75ms".parse::<Span>().unwrap().to_string(), "0.75ms");
         for text in ["", "10", "s", "10 parsecs", "1e9s", "-1s", "9999999d", "10s foo", "1 0s", "1 m s"] {
             assert!(text.parse::<Span>().is_err(), "{text}");
         }
         for text in ["1,5s", "1:30"] {
             assert!(text.parse::<Span>().unwrap_err().0.contains("decimal point"), "{text}");
+        }
+    }
+
+    #[test]
+    fn a_limit_takes_the_units_of_a_duration() {
+        for (text, meant) in
+            [("< 1m", "< 1 min"), ("< 30 sec", "< 30 s"), ("< 1m30s", "< 90 s"), ("< 1d", "< 86400 s")]
+        {
+            assert_eq!(text.parse::<crate::Bound>().unwrap().to_string(), meant);
         }
     }
 
@@ -247,6 +280,7 @@ mod tests {
     fn rates_are_positive_and_bounded() {
         assert_eq!("150/s".parse(), Ok(Rate(150.0)));
         assert_eq!("60/m".parse(), Ok(Rate(1.0)));
+        assert_eq!("60 / min".parse(), Ok(Rate(1.0)));
         assert_eq!("0.001/s".parse(), Ok(Rate(0.001)));
         for text in ["150", "0/s", "0.0009/s", "0.05/m", "1e-30/s", "-1/s", "1/h", "nan/s", "inf/s", "1e9/s"]
         {

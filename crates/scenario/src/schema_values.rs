@@ -37,15 +37,15 @@ impl JsonSchema for SitesText {
 }
 
 word!(DurationText, "duration", {
-    "type": "string", "pattern": r"^\s*([0-9.]+\s*(ms|s|m|h|d)\s*)+$",
+    "type": "string", "pattern": r"^\s*([0-9.]+\s*[a-z]+\s*)+$",
     "description": "A duration with its unit: 250ms, 10s, 1m30s, 1h, 90d."
 });
 word!(RateText, "rate", {
-    "type": "string", "pattern": r"^\s*[0-9.]+\s*/\s*(s|m)\s*$",
+    "type": "string", "pattern": r"^\s*[0-9.]+\s*/\s*[sm][a-z]*\s*$",
     "description": "Requests per second or minute: 150/s, 60/m."
 });
 word!(BoundText, "bound", {
-    "type": "string", "pattern": r"^\s*(<=|>=|≤|≥|<|>|=)\s*[0-9.]+\s*(ms|s|min|h|%|/s)?\s*$",
+    "type": "string", "pattern": r"^\s*(<=|>=|≤|≥|<|>|=)\s*([0-9.]+\s*(%|/s)?|([0-9.]+\s*[a-z]+\s*)+)\s*$",
     "description": "A comparison, a number and a unit: `< 5 ms`, `>= 99.99 %`, `= 0`."
 });
 word!(WorkloadText, "workload", {

@@ -1,7 +1,7 @@
 //! Objectives: what a document promises, as a number with a comparison and a unit.
 
 use crate::QuantityError;
-use crate::quantity::leading_number;
+use crate::quantity::{leading_number, unit_ms};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use std::str::FromStr;
@@ -130,9 +130,14 @@ impl FromStr for Bound {
         .find_map(|(symbol, comparison)| trimmed.strip_prefix(symbol).map(|rest| (*comparison, rest)))
         .ok_or_else(|| wrong("it must begin with one of < <= > >= ="))?;
         let (value, unit) = leading_number(rest.trim()).ok_or_else(|| wrong("a number is expected"))?;
-        let unit = Unit::from_name(unit.trim())
-            .ok_or_else(|| wrong("the unit is not one of ms, s, min, h, %, /s"))?;
-        Ok(Bound { comparison, value, unit })
+        let of_time = || Unit::TIMES.into_iter().find(|time| time.as_ms() == unit_ms(unit.trim()));
+        if let Some(unit) = Unit::from_name(unit.trim()).or_else(of_time) {
+            return Ok(Bound { comparison, value, unit });
+        }
+        // A limit takes every duration, such as `1m30s`.
+        let time: crate::Span =
+            rest.parse().map_err(|_| wrong("the unit is not one of ms, s, min, h, %, /s"))?;
+        Ok(Bound { comparison, value: time.0.as_secs_f64(), unit: Unit::S })
     }
 }
 

@@ -36,6 +36,11 @@ pub fn prometheus_duration(text: &str) -> Result<Span, QuantityError> {
             days += u64::from(count) * length;
         }
     }
+    let is_unit = |letters: &str| ["", "ms", "s", "m", "h", "d"].contains(&letters);
+    if !rest.split(|c: char| !c.is_ascii_alphabetic()).all(is_unit) {
+        let reason = "Prometheus has the units ms, s, m, h, d, w and y; write for example 5m";
+        return Err(QuantityError(format!("`{text}` is not a duration: {reason}")));
+    }
     let is_done = rest == "0" || (rest.is_empty() && !text.trim().is_empty());
     let short: Span = if is_done { Span::default() } else { rest.parse()? };
     Ok(Span(short.0 + Span::from_secs(days * 86_400).0))
@@ -324,7 +329,7 @@ mod tests {
         let seconds = |text| prometheus_duration(text).ok().map(|span| span.0.as_secs());
         assert_eq!([seconds("0"), seconds("0m"), seconds("1m30s")], [Some(0), Some(0), Some(90)]);
         assert_eq!(seconds("1y2w1d"), Some(380 * 86_400));
-        assert_eq!([seconds(""), seconds("5"), seconds("w")], [None; 3]);
+        assert_eq!([seconds(""), seconds("5"), seconds("w"), seconds("5min")], [None; 4]);
     }
 
     proptest! {
