@@ -193,7 +193,7 @@ pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputEr
 }
 
 fn slo(entry: SheetEntry) -> Result<f64, InputError> {
-    let percent = entry.written().trim_end_matches('%').trim().parse().ok();
+    let percent = entry.written().replace(',', ".").trim_end_matches('%').trim().parse().ok();
     // 0.9995 is meant as a ratio, and as a percentage it would be met by any deployment.
     let percent = percent.filter(|percent| *percent > 1.0 && *percent < 100.0);
     percent.ok_or_else(|| entry.must_be("a percentage above 1 and below 100; write for example `slo: 99.95`"))

@@ -4,6 +4,9 @@ use crate::yaml_tree::{Node, documents};
 use crate::{Deployment, FileRole, Located, Source};
 
 const SERVERS: [&str; 3] = ["vault", "openbao", "bao"];
+/// With any other word, such as `injector` or `staging`, a service may be something else than this cluster.
+const OF_THE_CLUSTER: [&str; 9] =
+    ["", "hashicorp", "server", "cluster", "service", "api", "ha", "prod", "production"];
 const DESCRIBING_KEYS: [&str; 7] =
     ["name", "displayName", "description", "sli", "indicator", "indicatorRef", "objectives"];
 const OF_AVAILABILITY: [&str; 9] =
@@ -37,8 +40,14 @@ pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iter
 fn objectives(document: &Node) -> Vec<Option<Located<f64>>> {
     let spec = document.get("spec").unwrap_or(document);
     let service = spec.text("service").unwrap_or_default().to_lowercase();
-    if !service.split(|character: char| !character.is_alphanumeric()).any(|word| SERVERS.contains(&word)) {
+    let mut words = service.split(|character: char| !character.is_alphanumeric());
+    if !words.clone().any(|word| SERVERS.contains(&word)) {
         return Vec::new();
+    }
+    // One short outage spends a whole slice, so the share of good slices is no share of time.
+    let counts_slices = spec.text("budgetingMethod").is_some_and(|method| method == "Timeslices");
+    if counts_slices || !words.all(|word| SERVERS.contains(&word) || OF_THE_CLUSTER.contains(&word)) {
+        return vec![None];
     }
     let read = |slo: &Node, objective: &Node, percent: Option<f64>| {
         // The names of alerts and labels can say anything, such as "fast burn".

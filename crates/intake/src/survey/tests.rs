@@ -441,5 +441,8 @@ fn only_the_servers_availability_is_read_from_sloth_and_openslo() {
         assert_eq!((read(text, ""), read(text, "slo: 99.5")), (Some(99.99), Some(99.5)));
         assert_eq!(read(&text.replace("vault", "vaultwarden"), ""), None);
         assert_eq!(read(&text.replace("name: ", "name: latency-"), ""), None);
+        assert_eq!(read(&text.replace("service: vault", "service: vault-agent-injector"), ""), None);
+        assert_eq!(read(&text.replace("service: vault", "service: vault-prod"), ""), Some(99.99));
     }
+    assert_eq!(read(&open.replace("objectives", "budgetingMethod: Timeslices, objectives"), ""), None);
 }
