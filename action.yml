@@ -64,6 +64,8 @@ runs:
         tar -xzf "$archive"
         echo "$PWD/vaultquake/bin" >> "$GITHUB_PATH"
         echo "folder=$PWD" >> "$GITHUB_OUTPUT"
+        # Workflows share their caches. The name of one can have a comma, which a key must not have.
+        echo "workflow=$(sha256sum <<< "${GITHUB_WORKFLOW:-}" | cut -c 1-16)" >> "$GITHUB_OUTPUT"
         # Only the servers: the rest of the cache can contain keys.
         echo "servers=${VAULTQUAKE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/vaultquake}/servers" >> "$GITHUB_OUTPUT"
 
@@ -79,8 +81,8 @@ runs:
       uses: actions/cache/restore@v5
       with:
         path: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}
-        key: vaultquake-nights:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
-        restore-keys: "vaultquake-nights:${{ github.job }}:${{ inputs.artifact }}:"
+        key: vaultquake-nights:${{ steps.install.outputs.workflow }}:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
+        restore-keys: "vaultquake-nights:${{ steps.install.outputs.workflow }}:${{ github.job }}:${{ inputs.artifact }}:"
 
     - name: Run Vaultquake
       id: run
@@ -167,6 +169,8 @@ runs:
 
     - name: Publish the reports
       if: always() && steps.collect.outputs.reports != ''
+      # This action does not work on GitHub Enterprise Server, where it must not decide the job.
+      continue-on-error: ${{ github.server_url != 'https://github.com' }}
       uses: actions/upload-artifact@v6
       with:
         name: ${{ inputs.artifact }}
@@ -177,7 +181,7 @@ runs:
       uses: actions/cache/save@v5
       with:
         path: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}
-        key: vaultquake-nights:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
+        key: vaultquake-nights:${{ steps.install.outputs.workflow }}:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
 
     - name: Save the servers
       if: >-

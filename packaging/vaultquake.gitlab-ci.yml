@@ -43,7 +43,7 @@
       install_programs() {
         [ "${CI_DISPOSABLE_ENVIRONMENT:-}" = true ] || return 0
         { apt-get update -qq &&
-          DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends haproxy libnginx-mod-stream nftables nginx prometheus
+          DEBIAN_FRONTEND=noninteractive apt-get install -qq --no-install-recommends git haproxy libnginx-mod-stream nftables nginx prometheus
         } > /dev/null || echo 'vaultquake: HAProxy, nginx and Prometheus could not be installed; their files cannot run' >&2
       }
       for word in "${words[@]}"; do
@@ -91,6 +91,8 @@
         wanted+=(-o -name slo.json -o -name nights.json -o -name restore.json -o -name migration.json -o -name assessment.sarif)
         [ "${VAULTQUAKE_EVIDENCE:-}" != true ] || wanted=(-true)
         (cd "$folder/runs" && find . -name private -prune -o -type f \( "${wanted[@]}" \) -exec cp --parents -t "$reports" {} +)
+        # The file of a suite says what decides the job. Those of its runs would show known and flaky failures too.
+        [ ! -f "$reports/junit.xml" ] || find "$reports" -mindepth 2 -name junit.xml -delete
       fi
   artifacts:
     when: always

@@ -53,6 +53,9 @@ impl Baseline {
         terminal: &Arc<Console>,
         interrupts: &Arc<Interrupts>,
     ) -> Result<Self> {
+        if typed.like.is_given() && output(git(Path::new(".")).arg("--version")).is_none() {
+            bail!("that needs the program `git`, or --against");
+        }
         let files = TrackedFiles::find(&typed.like.like)
             .ok_or("that needs a twin whose files are in Git, or --against")?;
         let commit = history.baseline_commit.as_ref().ok_or("no earlier night had committed files")?;
