@@ -21,6 +21,7 @@ mod run;
 mod sanitize;
 mod slo;
 mod slo_labels;
+mod slo_measures;
 mod styled_labels;
 mod suite;
 mod summary_sentence;

@@ -9,7 +9,7 @@ use crate::document::{Block, Format, Layout, Row, Span, Table, Text, group, row,
 use crate::junit::{Check, junit_of_checks};
 use crate::styled_labels::badge_style;
 use crate::twin::twin_lines;
-use crate::{excuses_section, number_format, slo_labels};
+use crate::{excuses_section, number_format, slo_labels, slo_measures};
 use std::collections::BTreeMap;
 use vaultquake_model::{
     BenchmarkOutcome, Change, Direction, Excuse, FailOn, FigureTrend, FindingKind, FindingStatus,
@@ -23,6 +23,8 @@ const CHANGES_MAX: usize = 6;
 /// The ids of the three measures begin so. They come first.
 const MEASURES: [&str; 3] = ["availability", "failover.", "read."];
 const NO_PROMISE: &str = "No promise is stated. Add `slo`, `failover` and `read_latency` to vaultquake.yaml.";
+/// The last night began at most so long before this one, unless a night is missing from the history.
+const NIGHTS_APART_HOURS_MAX: i64 = 36;
 
 const FIRST_NIGHT: &str = "nights.json has no earlier night, so outages are not compared, and no earlier finding is \
                            remembered. Restore that file if it was lost, and keep it for the next night.";
@@ -98,10 +100,27 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
         news,
         Lead.text(Text::from(slo.gaps.join("; ")).between("The night cannot pass: ", ".")),
         Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")),
+        slo_measures::summary(&slo.measures),
         Lead.text(promises),
         reason_for_colour(slo).map(|reason| Normal.text(reason)),
-        first_night
+        first_night,
+        old_history(slo).map(|sentences| Normal.text(sentences)),
     ]
+}
+
+/// A cache of a CI service can return the history of any earlier night.
+fn old_history(slo: &SloReport) -> Option<String> {
+    let last_night_at = slo.last_night_at?;
+    let hours = slo.started_at.duration_since(last_night_at).as_hours();
+    if hours <= NIGHTS_APART_HOURS_MAX {
+        return None;
+    }
+    Some(format!(
+        "The last night in nights.json began on {}, {} days before this one. If nights have run since, their \
+         findings are forgotten, open safety violations too: restore the file from the reports of the latest.",
+        last_night_at.strftime("%Y-%m-%d"),
+        (hours + 12) / 24
+    ))
 }
 
 /// For a verdict that the promises seem to contradict.
@@ -124,16 +143,20 @@ pub(crate) fn body(slo: &SloReport, format: Format) -> Block {
         if slo.earlier_nights == 0 { "There is no finding." } else { "No finding is new, flaky or gone." };
     let news = group![news.is_empty().then(|| Normal.text(without_news)), findings(&news), benchmarks(slo)];
     let server_bugs = server_bugs(slo);
+    let promised = match slo_measures::lines_to_promise(slo, format) {
+        Some(lines) if slo.promises.is_empty() => lines,
+        lines => group![promises(slo, format), lines],
+    };
     let has_known = !known.is_empty() || !server_bugs.is_empty();
     let more = crate::document::more(server_bugs.len(), FINDINGS_MAX, "in slo.json");
     let server_bugs = crate::document::list(server_bugs.into_iter().take(FINDINGS_MAX));
     group![
-        Main.titled("Promises", promises(slo, format)),
+        Main.titled("Promises", promised),
         Main.titled("What is new", news),
+        (!slo.costs.is_empty() && format != Format::Terminal)
+            .then(|| Main.titled("What each fault costs the clients", costs(slo))),
         has_known.then(|| Main.titled("Known", group![findings(&known), server_bugs, more])),
         excuses(slo, format),
-        (!slo.costs.is_empty() && format != Format::Terminal)
-            .then(|| Folded.titled("What each fault costs", costs(slo))),
         Block::Gap,
         twin_lines(slo.twin.as_ref(), format),
     ]

@@ -168,6 +168,8 @@ fn passed_slo() -> SloReport {
         benchmarks: Vec::new(),
         costs: Vec::new(),
         earlier_nights: 0,
+        last_night_at: None,
+        measures: Default::default(),
         are_promises_own: true,
         gaps: Vec::new(),
         excuses: Vec::new(),
@@ -186,6 +188,38 @@ fn the_headline_of_a_night_without_news_has_open_promises_and_a_missing_history(
     for expected in ["undecided (read.p99)", "not tested (upgrade.rolling)", "no earlier night"] {
         assert!(passed.contains(expected) && !borrowed.contains(expected), "{passed}\n{borrowed}");
     }
+}
+
+#[test]
+fn a_night_without_promises_has_figures_and_the_lines_that_would_promise_them() {
+    let measures = vaultquake_model::NightMeasures {
+        availability_percent: Some(99.9995),
+        failures_per_month: 1.0,
+        failover_s: Some(13.0),
+        read_p50_us: Some(1_900),
+        read_p99_us: Some(5_100),
+    };
+    let slo = SloReport { promises: Vec::new(), twin: Some(Default::default()), measures, ..passed_slo() };
+    let shards = report::Shards::default();
+    for text in [
+        report::shards_markdown(&night(), &shards, Some(&slo)),
+        report::shards_terminal(&night(), &shards, Some(&slo), false),
+        report::shards_index(&[], &[], Some(&night()), &shards, Some(&slo)),
+    ] {
+        for expected in ["not served for up to 13 s", "slo: 99.99", "failover: 26s", "p99: 11ms"] {
+            assert!(text.contains(expected), "{expected}: {text}");
+        }
+    }
+}
+
+#[test]
+fn a_history_that_is_older_than_last_night_is_named_with_its_date() {
+    let page = |hours| {
+        let last_night_at = Some(night().started_at - jiff::SignedDuration::from_hours(hours));
+        let slo = SloReport { earlier_nights: 3, last_night_at, ..passed_slo() };
+        report::shards_markdown(&night(), &report::Shards::default(), Some(&slo))
+    };
+    assert!(page(72).contains("3 days before this one") && !page(24).contains("before this one"));
 }
 
 #[test]

@@ -5,6 +5,7 @@ mod benchmark;
 mod decision;
 mod evidence;
 mod findings;
+mod measures;
 #[cfg(test)]
 mod memory_tests;
 mod observations;
@@ -59,6 +60,8 @@ impl NightEvidence {
             benchmarks: night.items.iter().filter_map(|item| benchmark::compare(night, item)).collect(),
             costs: night.items.iter().filter_map(|item| promises::cost(night, item)).collect(),
             earlier_nights: self.history.nights,
+            last_night_at: self.history.items.values().map(|item| item.last_run).max(),
+            measures: measures::measures(night),
             are_promises_own: self.are_promises_own,
             gaps: Vec::new(),
             excuses: Vec::new(),
@@ -248,6 +251,8 @@ pub fn merge_shards(mut all: SloReport, other: SloReport) -> SloReport {
     all.verdict = all.verdict.zip(other.verdict).map(|(one, other)| one.max(other));
     all.started_at = all.started_at.min(other.started_at);
     all.earlier_nights = all.earlier_nights.min(other.earlier_nights);
+    all.last_night_at = all.last_night_at.min(other.last_night_at);
+    all.measures = measures::worst(all.measures, other.measures);
     for row in other.promises {
         let sign = if crate::compare::metrics::direction(&row.target) == vaultquake_model::Direction::Higher {
             1.0

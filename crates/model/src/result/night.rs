@@ -24,6 +24,11 @@ pub struct SloReport {
     pub benchmarks: Vec<BenchmarkRow>,
     pub costs: Vec<FaultCost>,
     pub earlier_nights: u32,
+    /// When the last of them began.
+    #[serde(default)]
+    pub last_night_at: Option<Timestamp>,
+    #[serde(default)]
+    pub measures: NightMeasures,
     /// Whether the promises are the team's, and not those of a built-in blueprint.
     #[serde(default)]
     pub are_promises_own: bool,
@@ -33,6 +38,20 @@ pub struct SloReport {
     /// Every excuse that the verdict rests on, and those of its runs that can cover a safety violation.
     #[serde(default)]
     pub excuses: Vec<UsedExcuse>,
+}
+
+/// What the valid runs of the benchmark have measured. Each figure is null if none of them has it.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NightMeasures {
+    /// That of a month with `failures_per_month`.
+    pub availability_percent: Option<f64>,
+    pub failures_per_month: f64,
+    /// The longest outage of any load.
+    pub failover_s: Option<f64>,
+    /// In the worst run without a fault, on its slowest route.
+    pub read_p50_us: Option<u64>,
+    pub read_p99_us: Option<u64>,
 }
 
 /// What makes a suite fail.

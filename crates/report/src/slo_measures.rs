@@ -1,0 +1,91 @@
+//! The three measures of a night that nobody has promised, and the lines that would make them promises.
+
+use crate::document::ParagraphKind::{Lead, Normal};
+use crate::document::{Block, Format, group, with_code};
+use crate::number_format::{duration, latency, percent, three_digits};
+use vaultquake_model::{ErrorBudget, NightMeasures, SloReport};
+
+/// The usual promises of availability, the strictest first.
+const USUAL_SLOS: [f64; 5] = [99.99, 99.95, 99.9, 99.5, 99.0];
+/// A promise leaves room for so many times what one night has measured.
+const ROOM: f64 = 2.0;
+
+/// What clients lose, in a sentence for each measure that has a figure.
+pub(crate) fn summary(measures: &NightMeasures) -> Option<Block> {
+    let mut sentences = Vec::new();
+    if let Some(seconds) = measures.failover_s {
+        sentences
+            .push(format!("In a failover, clients were not served for up to {}.", duration(seconds * 1e3)));
+    }
+    if let Some(availability) = measures.availability_percent {
+        let failures = three_digits(measures.failures_per_month);
+        sentences.push(format!("With {failures} a month, availability is {}.", percent(availability)));
+    }
+    if let Some((p50, p99)) = measures.read_p50_us.zip(measures.read_p99_us) {
+        sentences.push(format!(
+            "On this machine, a read took {} (p50) and {} (p99).",
+            latency(p50),
+            latency(p99)
+        ));
+    }
+    if sentences.is_empty() { None } else { Some(Lead.text(sentences.join(" "))) }
+}
+
+/// `None` unless the night is on a twin, and has a figure for a measure without a promise.
+pub(crate) fn lines_to_promise(slo: &SloReport, format: Format) -> Option<Block> {
+    slo.twin.as_ref()?;
+    let is_promised = |start: &str| slo.promises.iter().any(|row| row.id.starts_with(start));
+    let measures = &slo.measures;
+    let lines = [
+        ("availability", slo_line(measures)),
+        ("failover.", failover_line(measures)),
+        ("read.", latency_line(measures)),
+    ];
+    let unpromised = lines.into_iter().filter(|(start, _)| !is_promised(start));
+    let lines: Vec<String> = unpromised.filter_map(|(_, line)| line).collect();
+    if lines.is_empty() {
+        return None;
+    }
+    let advice =
+        "To hold later nights to these figures, with room for twice as much, add to `vaultquake.yaml`:";
+    Some(group![Normal.text(with_code(advice, format)), Block::Command(lines.join("\n"))])
+}
+
+fn slo_line(measures: &NightMeasures) -> Option<String> {
+    let lost_s = ErrorBudget { target_percent: measures.availability_percent? }.month_s();
+    let has_room = |slo: &f64| ErrorBudget { target_percent: *slo }.month_s() >= ROOM * lost_s;
+    Some(format!("slo: {}", USUAL_SLOS.into_iter().find(has_room)?))
+}
+
+fn failover_line(measures: &NightMeasures) -> Option<String> {
+    Some(format!("failover: {}s", (ROOM * measures.failover_s?).ceil()))
+}
+
+fn latency_line(measures: &NightMeasures) -> Option<String> {
+    let limit_ms = |us: u64| (ROOM * us as f64 / 1e3).ceil();
+    let p50 = limit_ms(measures.read_p50_us?);
+    let p99 = limit_ms(measures.read_p99_us?);
+    Some(format!("read_latency: {{ p50: {p50}ms, p99: {p99}ms }}"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_lines_leave_room_for_twice_what_was_measured() {
+        let measures = NightMeasures {
+            availability_percent: Some(ErrorBudget::availability_percent(200.0)),
+            failures_per_month: 10.0,
+            failover_s: Some(20.2),
+            read_p50_us: Some(1_900),
+            read_p99_us: Some(5_100),
+        };
+        let lines = [slo_line, failover_line, latency_line].map(|line| line(&measures).unwrap());
+        assert_eq!(lines, ["slo: 99.95", "failover: 41s", "read_latency: { p50: 4ms, p99: 11ms }"]);
+        assert_eq!(
+            [slo_line, failover_line, latency_line].map(|line| line(&NightMeasures::default())),
+            [None, None, None]
+        );
+    }
+}
