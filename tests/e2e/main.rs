@@ -32,6 +32,7 @@ mod scenarios;
 mod scrape_jobs;
 mod server_install;
 mod sharing;
+mod sites;
 mod supervisor;
 mod tools;
 mod tutorial;
@@ -61,6 +62,7 @@ const BESIDE_A_BUILD: Groups = &[
     ("hosts", hosts::run_all),
     ("twin", twin::run_all),
     ("night", night::run_all),
+    ("sites", sites::run_all),
     ("vault", vault::run_all),
     ("applications", applications::run_all),
     ("client_files", client_files::run_all),

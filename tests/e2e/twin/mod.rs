@@ -1,7 +1,7 @@
 //! `--like`: a team's files, balancer, data and promises in one cluster.
 
 mod pairs;
-mod team;
+pub mod team;
 mod upgrade_plan;
 
 use crate::group::Group;
