@@ -52,6 +52,7 @@ macro_rules! clusters {
             pid(node: &NodeId) -> Option<u32>; disk(node: &NodeId, disk: Disk) -> Option<Arc<MountedDisk>>;
             host(node: &NodeId) -> Option<Arc<vaultquake_cluster::hosts::Host>>;
             supervised(node: &NodeId) -> Option<Arc<vaultquake_cluster::hosts::Supervised>>;
+            non_voters() -> &[NodeId];
             raft_peer(node: &NodeId) -> Option<DataDir>; seals() -> Option<&NodeSeals>; trouble() -> Option<String>; node(id: &NodeId) -> Option<&Node>;
         } async {
             signal(node: &NodeId, signal: Signal) -> Done; replace(node: &NodeId, edition: UpgradeSide) -> Done;

@@ -37,7 +37,7 @@ pub fn doubtful(current: &Variant) -> impl Iterator<Item = Event> {
     let only_run =
         |event: Event| <[DrillResult; 1]>::try_from(current.readings(event)).ok().map(|[only]| only);
     let is_stuck = |event: &Event| {
-        let can_recover = current.deployment.facts.node_count() > 2 && *event != Event::AuditBlocked;
+        let can_recover = current.deployment.facts.voter_count() > 2 && *event != Event::AuditBlocked;
         can_recover
             && !current.foresees(*event)
             && only_run(*event).is_some_and(|run| run.direct.lasting_share > 0.0 || run.breakdown.is_some())

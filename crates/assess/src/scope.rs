@@ -13,7 +13,7 @@ pub fn tested(variant: &Variant, forecast: &Forecast, server: &Server) -> String
     format!(
         "{} ran on {} of {} {}, with requests {}.",
         counted(forecast.events.len() as u64, "drill"),
-        counted(variant.deployment.facts.node_count().into(), "node"),
+        variant.plan.nodes,
         server.product,
         server.version,
         forecast.route

@@ -183,7 +183,7 @@ const TYPES: &[(&str, Servers, &str)] = &[
     ("audit", OpenBao, "file socket syslog http"),
 ];
 
-const JOINS: &str = "Vaultquake joins its own nodes, all as voters";
+const JOINS: &str = "Vaultquake joins its own nodes";
 const METRICS: &str = "metrics must not leave this machine";
 const SERVICES: &str = "nodes must not contact other services";
 const REPORTING: &str = "nodes never report their licence's use: they have OPTOUT_LICENSE_REPORTING";

@@ -60,7 +60,7 @@ impl Deployment {
     pub fn upgrade_method(&self) -> UpgradeMethod {
         self.twin.upgrade_by.unwrap_or(match &self.operations.notes.replacing_group {
             _ if self.is_on_kubernetes => UpgradeMethod::Pods,
-            Some(_) if self.facts.node_count() >= 3 => UpgradeMethod::Replacement,
+            Some(_) if self.facts.voter_count() >= 3 => UpgradeMethod::Replacement,
             _ => UpgradeMethod::InPlace,
         })
     }

@@ -26,6 +26,7 @@ mod image;
 mod kubernetes;
 mod lists;
 mod location;
+mod non_voters;
 mod operation_notes;
 mod operations;
 mod platform;

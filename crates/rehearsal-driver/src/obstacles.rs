@@ -14,9 +14,12 @@ pub(super) fn obstacle(name: impl Into<String>, verdict: Verdict, what: String, 
     (name.into(), CopyFinding { verdict, what, advice: advice.to_owned() })
 }
 
-/// `versions` are those that a node may run. The first is the one that the rehearsal began with.
-pub(super) fn obstacles(record: &Record, versions: &[&str]) -> Vec<Obstacle> {
-    let mut found: Vec<_> = record.members.iter().filter_map(|member| of_member(member, versions)).collect();
+/// `versions` are those that a node may run. The first is the one that the rehearsal began with. The steps
+/// upgrade `non_voters` nodes without a vote.
+pub(super) fn obstacles(record: &Record, versions: &[&str], non_voters: usize) -> Vec<Obstacle> {
+    let are_planned = record.non_voters().count() <= non_voters;
+    let mut found: Vec<_> =
+        record.members.iter().filter_map(|member| of_member(member, versions, are_planned)).collect();
     if record.has_leader == Some(false) {
         found.push(obstacle("leader", Fail, "The cluster has no leader.".into(), "Let it serve first."));
     }
@@ -75,11 +78,21 @@ pub(super) fn is_other_version(one: &str, other: &str) -> bool {
     numbers(one) != numbers(other)
 }
 
-fn of_member(Member { id, votes, is_alive, version }: &Member, versions: &[&str]) -> Option<Obstacle> {
+fn of_member(
+    Member { id, votes, is_alive, version }: &Member,
+    versions: &[&str],
+    has_step: bool,
+) -> Option<Obstacle> {
     let other =
         version.as_ref().filter(|version| versions.iter().all(|known| is_other_version(version, known)));
     let (kind, verdict, what, advice) = match (is_alive, other) {
-        _ if !votes => (
+        (Some(false), _) if !votes => (
+            "non-voter",
+            Inconclusive,
+            "is a dead non-voter".into(),
+            "Bring it back or remove it, and collect the record again.".into(),
+        ),
+        _ if !votes && !has_step => (
             "non-voter",
             Inconclusive,
             "does not vote, so no step upgrades it".into(),
@@ -132,7 +145,7 @@ mod tests {
         let found = |edit: fn(&mut Record)| {
             let mut record = sound.clone();
             edit(&mut record);
-            obstacles(&record, &[sound.version.as_ref().unwrap()])
+            obstacles(&record, &[sound.version.as_ref().unwrap()], 0)
                 .into_iter()
                 .map(|it| it.1.what)
                 .collect::<String>()

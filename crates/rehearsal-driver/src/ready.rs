@@ -47,7 +47,7 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
     let today = runtime().map_err(CommandError::setup)?.block_on(read_cluster())?;
     let versions = [&*sheet.copy.from.version, &*sheet.copy.to.version];
     let mut found = differences(&sheet.copy, &plan, &today);
-    found.extend(obstacles(&today.record, &versions));
+    found.extend(obstacles(&today.record, &versions, plan.cluster.non_voter_count()));
     found.extend(name_leader(&mut plan.cluster, &today, &sheet.copy));
     found.extend(mark_upgraded(&mut plan.cluster, &today, &sheet.copy.to.version));
     found.extend(of_earlier_release(&plan.cluster, sheet.twin.as_ref()));
@@ -266,7 +266,6 @@ fn built_in(kind: ResourceKind) -> &'static [&'static str] {
 
 fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<Obstacle> {
     let record = &today.record;
-    let nodes = &plan.cluster.nodes;
     let mut found = Vec::new();
     let differs = |name: &str, what: String| obstacle(name, Fail, what, AGAIN);
     let unread = |what: &str| {
@@ -297,6 +296,10 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
     if record.seal.as_ref().is_some_and(|seal| (seal == "shamir") != (plan.procedure.key_threshold > 0)) {
         found.push(differs("seal", "It has another kind of seal.".into()));
     }
+    if record.non_voters().count() < plan.cluster.non_voter_count() {
+        found.push(differs("non-voters", "It has fewer non-voters than the steps.".into()));
+    }
+    let nodes: Vec<_> = plan.cluster.nodes.iter().filter(|node| !node.is_non_voter).collect();
     let voters: Vec<_> = record.voters().map(|voter| &*voter.id).collect();
     if voters.is_empty() {
         found.push(unread("voters"));

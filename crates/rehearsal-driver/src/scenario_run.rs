@@ -35,7 +35,7 @@ impl CheckedSnapshot {
         request.overrides.extend(
             speed.map(|it| format!("the requests of an audit log are added to the load, at speed {it}")),
         );
-        let nodes = scenario.blueprint.nodes;
+        let nodes = scenario.voter_count();
         let other_size = seen
             .voters
             .filter(|voters| *voters != nodes && scenario.deployment.twin.is_none())

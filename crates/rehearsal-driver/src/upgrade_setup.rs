@@ -97,8 +97,11 @@ impl Upgrade<'_> {
         let to = &run.last_server().server;
         let files = Files { today: self.sources, next, from, to, hides_names: self.options.hide_paths };
         let review = files.review()?;
-        let of_record =
-            self.sources.record().map(|record| obstacles(record, &[&from.version])).unwrap_or_default();
+        let of_record = self
+            .sources
+            .record()
+            .map(|record| obstacles(record, &[&from.version], run.scenario.non_voters().len()))
+            .unwrap_or_default();
         let findings_of_record = of_record.iter().map(|(_, finding)| finding.what.clone()).collect();
         rehearsal.obstacles.extend(review.obstacles.into_iter().chain(of_record).chain(downgrade(from, to)));
         for (name, finding) in &rehearsal.obstacles {
@@ -134,6 +137,11 @@ impl Upgrade<'_> {
             bail!(
                 "new machines are rehearsed only with three nodes or more, and without nginx and --to-files; \
                  write `upgrade_by: in-place` in vaultquake.yaml"
+            );
+        }
+        if method == UpgradeMethod::Replacement && !scenario.non_voters().is_empty() {
+            bail!(
+                "new machines are rehearsed only if all nodes vote; write `upgrade_by: in-place` in vaultquake.yaml"
             );
         }
         for load in &mut scenario.load {

@@ -114,6 +114,23 @@ impl<'d> Context<'d> {
         self.facts(FactName::Nodes).node_count()
     }
 
+    /// The nodes that may lead.
+    pub fn voting_nodes(&self) -> u8 {
+        self.facts(FactName::Nodes).voter_count()
+    }
+
+    /// Only if the product and the version are known.
+    pub fn is_community_vault(&self) -> bool {
+        let facts = self.input.facts;
+        facts.product.known() == Some(&Product::Vault)
+            && facts.version.known().is_some_and(|version| !version.contains("ent"))
+    }
+
+    /// Where the files or a statement say that nodes do not vote. `None` if all vote.
+    pub fn location_of_non_voters(&self) -> Option<&'d SourceLocation> {
+        self.input.facts.non_voters.location().filter(|_| self.input.facts.non_voter_count() > 0)
+    }
+
     /// `None` without Raft, or if their number is not known. A redundancy zone of Vault Enterprise has one
     /// voter.
     pub fn voters(&self) -> Option<u8> {
@@ -125,7 +142,7 @@ impl<'d> Context<'d> {
         let is_community =
             || self.facts(FactName::Version).version.value().is_some_and(|version| !version.contains("ent"));
         if zones.is_empty() || self.record.is_some() || is_community() {
-            return Some(self.nodes());
+            return Some(self.voting_nodes());
         }
         if zones.iter().flatten().count() == usize::from(self.nodes()) {
             Some(std::collections::BTreeSet::from_iter(zones).len() as u8)

@@ -32,6 +32,10 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
     if let Some(documented) = scenario.replaced.nodes {
         overrides.push(format!("{documented} nodes documented, tested with {}", scenario.blueprint.nodes));
     }
+    if !scenario.non_voters().is_empty() {
+        let ids: Vec<_> = scenario.non_voters().iter().map(|node| node.as_str()).collect();
+        overrides.push(format!("no vote for {}", ids.join(", ")));
+    }
     for objective in &scenario.blueprint.objectives {
         if let Some(Some(documented)) = scenario.replaced.objectives.get(&objective.id)
             && documented.target != objective.target

@@ -83,11 +83,16 @@ fn cluster(scenario: &Scenario) -> Vec<String> {
     let Seal { kind, shares, threshold } = &blueprint.seal;
     let seal = match kind {
         SealKind::Shamir => format!("Shamir seal ({threshold} of {shares} key shares)"),
-        kind => format!("{} seal ({threshold} of {shares} recovery key shares)", kind.name()),
+        _ => format!("{} seal ({threshold} of {shares} recovery key shares)", scenario.seal_name()),
+    };
+    let nodes = if scenario.non_voters().is_empty() {
+        format!("{} nodes", blueprint.nodes)
+    } else {
+        scenario.describe_nodes()
     };
     vec![
         format!("blueprint {} ({source})", blueprint.name),
-        format!("{} nodes, {seal}, {tls}, {} tenants", blueprint.nodes, blueprint.tenants),
+        format!("{nodes}, {seal}, {tls}, {} tenants", blueprint.tenants),
     ]
 }
 

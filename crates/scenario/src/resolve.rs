@@ -10,8 +10,8 @@ use crate::source_file::Source;
 use crate::validate::client_path;
 use crate::validate::rule::RuleSet;
 use crate::validate::{
-    abort, action, alert, assertion, audit, certificate, database, expect, fill, load, members, overrides,
-    random, seal, sites, storage, timeline,
+    abort, action, alert, assertion, audit, certificate, database, expect, fill, load, members, non_voters,
+    overrides, random, seal, sites, storage, timeline,
 };
 use crate::yaml::Text;
 use crate::{detect_server_config, random_timeline, server_config, yaml};
@@ -174,6 +174,7 @@ fn check(
     let abort_on_errors =
         raw.abort_when.as_ref().map(|raw| abort::error_limits(checker, &raw.value, load.as_deref()));
     let autopilot = members::autopilot(checker, raw.autopilot.as_ref());
+    let non_voters = non_voters::check(checker, &raw.non_voters, nodes);
     let features = ScenarioFeatures {
         blueprint: tested,
         load: load.as_deref(),
@@ -189,8 +190,14 @@ fn check(
     let has_only_loads = !features.runs_applications && !features.runs_clients;
     let known_load = if has_only_loads { load.as_deref() } else { None };
     let lease_ttl = database::lease_ttl(checker, raw.lease_ttl.as_ref(), known_load);
-    certificate::need_tls(checker, blueprint.as_ref(), config.as_ref().and_then(Option::as_ref), raw);
-    check_steps_fit(checker, raw, blueprint.as_ref(), sealed.is_some(), audited.is_some());
+    check_steps_fit(
+        checker,
+        raw,
+        blueprint.as_ref(),
+        config.as_ref().and_then(Option::as_ref),
+        sealed.is_some(),
+        audited.is_some(),
+    );
     let expect = expect::check(checker, &raw.expect, &features);
     let own_expectations =
         assertion::check(checker, &raw.expect.value.assertions, members::with_joining(nodes, raw.steps()));
@@ -208,7 +215,7 @@ fn check(
     let mut server = sealed.and(audited).and(server)?;
     server.metrics_retention = alerts.as_ref().map(|watch| Span(RETENTION.0.mul_f64(watch.scale)));
     let client_path = client_path?;
-    let membership = Membership { autopilot, spare_nodes: 0 };
+    let membership = Membership { autopilot, spare_nodes: 0, non_voters };
     let deployment = Deployment {
         client_path,
         membership,
@@ -261,6 +268,7 @@ fn check(
     }
     crate::validate::maintenance::complete(checker, raw, &mut scenario);
     crate::validate::application::fits(checker, raw, &scenario);
+    non_voters::steps_fit(checker, raw, &scenario);
     storage::fits(checker, raw, &scenario);
     check_size(checker, raw, &scenario);
     Some(scenario)
@@ -297,13 +305,16 @@ fn check_steps_fit(
     checker: &mut ErrorCollector,
     raw: &RawScenario,
     blueprint: Option<&Blueprint>,
+    config: Option<&ServerConfig>,
     knows_seal: bool,
     knows_audit: bool,
 ) {
     database::needs_one(checker, blueprint, raw);
+    certificate::need_tls(checker, blueprint, config, raw);
     // If the seal is unknown, the steps cannot be checked against it.
-    let seal = if knows_seal { blueprint.map(|blueprint| blueprint.seal.kind) } else { None };
-    seal::fits(checker, seal, raw);
+    if knows_seal && let Some(blueprint) = blueprint {
+        seal::fits(checker, blueprint.seal.kind, config, raw);
+    }
     audit::fits(checker, if knows_audit { blueprint } else { None }, raw);
 }
 

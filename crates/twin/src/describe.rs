@@ -6,6 +6,7 @@ use super::equipment::Equipment;
 use super::fit::Twin;
 use super::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
 use super::ingress::Ingress;
+use super::non_voters;
 use super::origins::{Claim, Origins};
 use super::sources::Sources;
 use super::timing::{election_s, switch_s};
@@ -13,6 +14,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::snapshot::SnapshotSeen;
 use vaultquake_configcheck::Release;
+use vaultquake_driver::cluster_description::ClusterDescription;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::DEFAULT_SERVER;
 use vaultquake_intake::running::Record;
@@ -21,8 +23,9 @@ use vaultquake_intake::{
 };
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{
-    AuditDevice, AuditKind, BalancerKind, Bound, Comparison, ConfigFile, FileDifference, Fill, Objective,
-    ObjectiveId, Product, Span, Storage, TrafficSource, TwinSettings, Unit, Version, bail, counted,
+    AuditDevice, AuditKind, BalancerKind, Bound, Comparison, ConfigFile, FileDifference, Fill, NodeId,
+    Objective, ObjectiveId, Product, Span, Storage, TrafficSource, TwinSettings, Unit, Version, bail,
+    counted,
 };
 use vaultquake_scenario::{ClusterData, ClusterSpec, FailoverTiming, Voters};
 
@@ -64,11 +67,12 @@ impl Sources {
             return Ok(Twin::default());
         }
         let mut twin = Description::new(self, snapshot);
+        let runnable = self.deployment.as_ref().map(|deployment| twin.runnable(deployment));
         if is_whole {
             twin.voters()?;
         }
         let mut untested_route = None;
-        if let Some(deployment) = &self.deployment {
+        if let Some(deployment) = &runnable {
             let deployment = &Deployment { facts: twin.facts.clone(), ..deployment.clone() };
             let hosts = twin.files(deployment);
             if is_whole {
@@ -204,11 +208,27 @@ impl<'d> Description<'d> {
         self.origins.version = version;
     }
 
+    /// Leaves the non-voters out if the server has none.
+    fn runnable(&mut self, deployment: &Deployment) -> Deployment {
+        let count = deployment.facts.non_voter_count();
+        let named = Twin { spec: self.spec.clone(), ..Twin::default() };
+        if count == 0 || !named.named_server().lacks_non_voters() {
+            return deployment.clone();
+        }
+        let reduced = deployment.without_non_voters();
+        self.facts.nodes.clone_from(&reduced.facts.nodes);
+        self.facts.non_voters = Fact::Unknown;
+        self.origins.stand_in(non_voters::left_out(count));
+        reduced
+    }
+
     fn voters(&mut self) -> Result<()> {
         let Sources { record, blueprint, .. } = self.sources;
         let of_blueprint =
             blueprint.as_ref().map(|(path, blueprint)| Claim::new(blueprint.nodes, file_name(path)));
-        let claims = self.claims(&self.facts.nodes, self.snapshot.and_then(|seen| seen.voters));
+        let non_voters = self.facts.non_voter_count();
+        let of_snapshot = self.snapshot.and_then(|seen| seen.voters?.checked_add(non_voters));
+        let claims = self.claims(&self.facts.nodes, of_snapshot);
         let settled = self.origins.settle("the nodes", claims.into_iter().chain([of_blueprint]));
         let all = settled.as_ref().map_or(self.facts.node_count(), |claim| claim.value);
         self.origins.voters = settled.map(|claim| claim.source);
@@ -220,9 +240,10 @@ impl<'d> Description<'d> {
         let dead = record.iter().filter(|record| record.is_raft()).flat_map(Record::dead_voters);
         self.origins.dead_voters = dead.map(|voter| voter.id.clone()).collect();
         let dead = self.origins.dead_voters.len();
-        if dead * 2 >= all.into() {
+        let voters = all.saturating_sub(non_voters).max(1);
+        if dead * 2 >= voters.into() {
             bail!(
-                "{dead} of the record's {all} voters are dead, so the cluster has no quorum; collect it again once it serves"
+                "{dead} of the record's {voters} voters are dead, so the cluster has no quorum; collect it again once it serves"
             );
         }
         for voter in record.iter().flat_map(Record::voters).filter(|voter| voter.is_alive.is_none()) {
@@ -236,6 +257,12 @@ impl<'d> Description<'d> {
     /// Returns the hosts, in the order of the twin's nodes.
     fn files(&mut self, deployment: &Deployment) -> Vec<GivenHost> {
         let has_files = self.facts.configuration.value() == Some(&Configuration::Files);
+        let mut given = hosts(deployment, Owner::Server);
+        given.truncate(self.facts.node_count().into());
+        given.sort_by_key(|host| self.origins.dead_voters.iter().any(|id| host.is_member(id)));
+        let living = usize::from(self.facts.node_count()) - self.origins.dead_voters.len();
+        let places = non_voters::places(deployment, &given, living).into_iter();
+        self.spec.non_voters = places.map(|index| NodeId(format!("n{}", index + 1))).collect();
         // A blueprint says more than the server's defaults do.
         if !has_files
             && self.sources.blueprint.is_some()
@@ -244,9 +271,6 @@ impl<'d> Description<'d> {
         {
             return Vec::new();
         }
-        let mut given = hosts(deployment, Owner::Server);
-        given.truncate(self.facts.node_count().into());
-        given.sort_by_key(|host| self.origins.dead_voters.iter().any(|id| host.is_member(id)));
         let files: Vec<_> = given.iter().flat_map(|host| &host.files).collect();
         self.differences.extend(
             files.iter().copied().flat_map(GivenFile::differences).chain(process_differences(&given)),

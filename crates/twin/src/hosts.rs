@@ -83,6 +83,10 @@ impl GivenHost {
         }
     }
 
+    pub(super) fn joins_without_vote(&self) -> bool {
+        self.host.non_voter_location().is_some()
+    }
+
     /// Whether a running cluster lists this node under this id.
     pub(super) fn is_member(&self, id: &str) -> bool {
         let has_id = |hcl: Hcl| {

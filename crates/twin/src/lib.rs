@@ -18,8 +18,11 @@ pub mod files;
 mod fit;
 pub mod hosts;
 mod ingress;
+pub mod non_voters;
 mod origins;
 mod placeholders;
+#[cfg(test)]
+mod shape_tests;
 mod sites;
 mod sources;
 mod stand_in;

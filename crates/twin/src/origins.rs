@@ -170,7 +170,7 @@ impl Origins {
     }
 
     fn add_voters(&self, scenario: &Scenario, of_run: &mut Self) {
-        let nodes = counted(scenario.blueprint.nodes.into(), "node");
+        let nodes = scenario.describe_nodes();
         match (&self.voters, self.is_of_drills || scenario.deployment.twin.is_some()) {
             (Some(source), _) => of_run.yours(format!("{nodes} ({source})")),
             (None, true) => of_run.stand_in(format!("{nodes}, which is a guess (`nodes`)")),

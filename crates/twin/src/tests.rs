@@ -16,9 +16,9 @@ use vaultquake_scenario::{find_named, load_scenario, shipped_files, with_faults_
 const HAPROXY: &str = "listen vault\n  bind :8200\n  mode tcp\n  timeout connect 5s\n  timeout client 30s\n  \
                        timeout server 30s\n  option httpchk GET /v1/sys/health\n  server a a.example:8200 check inter 10s\n  \
                        server b b.example:8200 check inter 10s\n  server c c.example:8200 check inter 10s\n";
-const SHEET: &str = "kind: deployment\nserver: vault@1.21.4\nfailover: 20s\n";
+pub(super) const SHEET: &str = "kind: deployment\nserver: vault@1.21.4\nfailover: 20s\n";
 
-fn node(name: &str, storage: &str, seal: &str) -> (String, String) {
+pub(super) fn node(name: &str, storage: &str, seal: &str) -> (String, String) {
     let join = |peer| format!("retry_join {{ leader_api_addr = \"http://{peer}.example:8200\" }}\n");
     let options = match storage {
         "raft" => format!("path = \"/data\"\nnode_id = \"{name}\"\n{}", ["a", "b", "c"].map(join).concat()),
@@ -49,10 +49,10 @@ fn snapshot(seal: &str, voters: u8, version: &str) -> SnapshotSeen {
 }
 
 /// A folder with the files of three nodes.
-struct Team(tempfile::TempDir);
+pub(super) struct Team(tempfile::TempDir);
 
 impl Team {
-    fn new(storage: &str, seal: &str) -> Self {
+    pub(super) fn new(storage: &str, seal: &str) -> Self {
         let empty = Self(tempfile::tempdir().unwrap());
         ["a", "b", "c"]
             .map(|name| node(name, storage, seal))
@@ -66,7 +66,7 @@ impl Team {
             .with("vaultquake.yaml", &format!("{SHEET}{sheet}"))
     }
 
-    fn with(self, name: &str, text: &str) -> Self {
+    pub(super) fn with(self, name: &str, text: &str) -> Self {
         std::fs::write(self.0.path().join(name), text).unwrap();
         self
     }
@@ -76,7 +76,7 @@ impl Team {
         TwinFlags { like: LikeOptions { like, env: None }, ..TwinFlags::default() }
     }
 
-    fn twin(&self) -> Result<Twin> {
+    pub(super) fn twin(&self) -> Result<Twin> {
         twin(self.flags(&[""]), None)
     }
 }
@@ -104,12 +104,12 @@ fn planned_on(backend: SuiteBackend, twin: &Twin, name: &str) -> Result<Scenario
     Ok(scenario)
 }
 
-fn planned(twin: &Twin, name: &str) -> Result<Scenario> {
+pub(super) fn planned(twin: &Twin, name: &str) -> Result<Scenario> {
     planned_on(SuiteBackend::Process, twin, name)
 }
 
 #[track_caller]
-fn assert_has(lines: &[String], part: &str) {
+pub(super) fn assert_has(lines: &[String], part: &str) {
     assert!(lines.iter().any(|line| line.contains(part)), "{part}: {lines:?}");
 }
 

@@ -32,6 +32,8 @@ pub fn run_all(group: &mut Group) {
             runs_everything()
         }),
         group.trial("leaves_no_data_after_a_kill", has_namespaces, |()| killed()),
+        group.trial("has_its_non_voters", has_namespaces, |()| non_voters()),
+        group.trial("is_sealed_and_restored_with_auto_unseal", has_namespaces, |()| auto_unseal()),
         group.trial("is_kept_by_up", has_namespaces, |()| kept_by_up()),
     ];
     group.share_machine(trials);
@@ -94,6 +96,25 @@ fn runs_everything() -> Result<(), Failed> {
     assert!(log.contains("kv2.example.test:8201") && log.contains("failed to revoke lease"), "{log}");
     assert_eq!(connections(&original), before, "the twin reached the database");
     assert_eq!(walk(&folder.private()), [folder.lock()], "parts of the copy are left");
+    Ok(())
+}
+
+fn non_voters() -> Result<(), Failed> {
+    let team = Team::new("non-voters", "raft", "static");
+    team.state("nodes: 4\nnon_voters: 1\n");
+    let Finished { ended, folder } = finish(run(&team, "restart: n4", "recovery.redundancy"));
+    ended.expect_code(0);
+    assert_yours(result(&folder).twin, &["3 voters and 1 non-voter", "on hosts"]);
+    Ok(())
+}
+
+fn auto_unseal() -> Result<(), Failed> {
+    let team = Team::new("auto-unseal", "raft", "awskms");
+    let Finished { ended, folder } = finish(run(&team, "seal: follower, heal_after: 2s", "snapshot-equal"));
+    ended.expect_code(0);
+    let judged = result(&folder);
+    assert!(judged.faults[0].heal_evidence.contains("it unsealed itself"), "{:?}", judged.faults);
+    assert_yours(judged.twin, &["on hosts"]);
     Ok(())
 }
 

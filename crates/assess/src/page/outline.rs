@@ -186,7 +186,7 @@ impl Outline<'_> {
             format!("{}, about {}", counted(names.len() as u64, "drill"), duration(length.as_secs_f64()));
         let cluster = format!(
             "They run on {} of {} with the storage {}, and send requests {}.",
-            counted(deployment.facts.node_count().into(), "node"),
+            plan.nodes,
             self.server,
             crate::plan::storage(deployment).name(),
             plan.route

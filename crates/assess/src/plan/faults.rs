@@ -117,7 +117,7 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -
     use FaultKind::{FillAudit, FillData, Isolate, Kill, Pause, PowerLoss, Restart, Seal};
     let Timing { election_s, balancer_s, client_patience_s, start_limit_s, tight_probe_s } = setting.timing;
     let is_raft = storage(deployment).is_raft();
-    let is_single = deployment.facts.node_count() == 1;
+    let is_single = deployment.facts.voter_count() == 1;
     let seal = deployment.server.config.seal.as_deref();
     let keeps_data = deployment.facts.keeps_data_on_nodes();
     let has_rules = deployment.rules.is_some() && setting.equipment.has_prometheus;
@@ -138,7 +138,8 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -
         Event::NodeSealed | Event::Partition | Event::FollowerLost | Event::SlowLink | Event::LeaderSlow
             if is_single =>
         {
-            return NotNeeded("there is only one node");
+            let has_others = deployment.facts.node_count() > 1;
+            return NotNeeded(if has_others { "there is only one voter" } else { "there is only one node" });
         }
         Event::Takeover | Event::DeadVoters | Event::DeadVotersRemoved => {
             return NotNeeded("it has a cluster of its own");
@@ -150,7 +151,7 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -
         Event::ZoneLost => match deployment.facts.nodes_in_largest_zone() {
             None => return NotNeeded("the zones are not known"),
             Some(0 | 1) => return NotNeeded("a zone has one node, so a lost leader shows it"),
-            Some(nodes) if nodes == deployment.facts.node_count() => {
+            Some(nodes) if nodes == deployment.facts.voter_count() => {
                 return NotNeeded("one zone has all nodes, so a restart of all shows it");
             }
             Some(nodes) => {

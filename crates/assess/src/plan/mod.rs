@@ -27,8 +27,9 @@ use route::ClientRoute;
 use std::path::Path;
 use vaultquake_intake::{Deployment, Event};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{FileDifference, Span, Storage};
+use vaultquake_model::{FileDifference, Product, Span, Storage};
 use vaultquake_traffic::Rates;
+use vaultquake_twin::non_voters;
 
 /// The id of the balancer in the scenarios.
 pub const BALANCER: &str = "balancer";
@@ -46,6 +47,8 @@ pub struct Plan {
     /// These are made from the facts of a running cluster.
     pub of_cluster: Vec<Drill>,
     pub not_run: Vec<NotRun>,
+    /// Such as `3 nodes`, or `3 voters and 2 non-voters`.
+    pub nodes: String,
     /// The way of the clients' requests, such as `through HAProxy`.
     pub route: String,
     /// Whether the load goes through a balancer.
@@ -86,6 +89,8 @@ pub struct DrillSetting {
 
 impl Plan {
     pub fn new(deployment: &Deployment, setting: &DrillSetting) -> Self {
+        let all_non_voters = deployment.facts.non_voter_count();
+        let deployment = &runnable(deployment);
         let route = ClientRoute::new(deployment, &setting.equipment);
         let mut gaps = route.gaps.clone();
         let rules = if setting.equipment.has_prometheus { deployment.rules.as_ref() } else { None };
@@ -97,7 +102,10 @@ impl Plan {
         let mut drills = Vec::new();
         let mut not_run = Vec::new();
         let mut files = writer.shared_files();
-        let mut turns = (0..deployment.facts.node_count()).cycle();
+        let places = writer.non_voter_places();
+        let voters =
+            (0..deployment.facts.node_count()).filter(|index| !places.contains(&usize::from(*index)));
+        let mut turns = voters.cycle();
         for event in Event::ALL {
             match faults::choose(event, deployment, setting) {
                 Choice::Run(fault) => {
@@ -134,6 +142,9 @@ impl Plan {
         let weight = u32::from(deployment.facts.node_count()) + listeners + of_storage + WEIGHT_OF_THE_REST;
         let clients = route.clients.iter().map(|(client, _)| client.id.clone()).collect();
         let mut assumptions = route.assumptions;
+        if all_non_voters > deployment.facts.non_voter_count() {
+            assumptions.push(format!("The drills have {}.", non_voters::left_out(all_non_voters)));
+        }
         if hosts.iter().any(|given| given.has_image()) {
             assumptions.push(
                 "Your image starts its server. The drills run neither the image nor its entrypoint.".into(),
@@ -151,6 +162,7 @@ impl Plan {
             guards,
             of_cluster,
             not_run,
+            nodes: deployment.facts.describe_nodes(),
             route: route.description,
             has_ingress: route.has_ingress,
             has_rules: rules.is_some(),
@@ -178,6 +190,8 @@ impl Plan {
     /// the same.
     pub fn add_rollout(&mut self, deployment: &Deployment, new: &Deployment, setting: &DrillSetting) {
         let event = Event::Rollout;
+        let deployment = &runnable(deployment);
+        let new = &runnable(new);
         let next = given::hosts(new, Owner::NextServer);
         let present = given::hosts(deployment, Owner::Server);
         let Choice::Run(fault) = faults::choose(event, deployment, setting) else { return };
@@ -227,6 +241,16 @@ impl Plan {
             let path = folder.join(name);
             std::fs::write(&path, text).context(&cannot(&path))
         })
+    }
+}
+
+/// The drills run Vault's community edition, which has no non-voters.
+fn runnable(deployment: &Deployment) -> Deployment {
+    let is_vault = deployment.facts.product.value() == Some(&Product::Vault);
+    if is_vault && deployment.facts.non_voter_count() > 0 {
+        deployment.without_non_voters()
+    } else {
+        deployment.clone()
     }
 }
 

@@ -52,7 +52,7 @@ pub fn drills(writer: &Writer, files: &mut Vec<(String, String)>) -> Vec<Drill> 
 /// For a fault that needs Vaultquake's own ids or certificates.
 pub fn without_files(writer: &Writer, event: Event, fault: &Fault) -> String {
     let keys = if event == Event::NodesReplaced { takes_over_within(fault.hold) } else { expecting(None) };
-    scenario(writer, event, fault, BLUEPRINT, keys)
+    scenario(writer, event, fault, writer.blueprint_of_voters(), keys)
 }
 
 fn expecting(objective: Option<ObjectiveId>) -> Node {

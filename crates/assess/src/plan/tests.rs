@@ -133,3 +133,30 @@ fn a_job_that_prunes_the_newest_snapshots_is_no_sound_backup() {
     };
     assert!(read("+14") && !read("-14"));
 }
+
+#[test]
+fn non_voters_never_lead_a_drill_and_do_not_save_a_zone() {
+    let sheet = "kind: deployment\nserver: openbao@2.7.2\nnodes: 5\nnon_voters: 2\nzones: 2\n";
+    let variant = variant(&[RAFT, ("vaultquake.yaml", sheet)]);
+    assert_eq!(variant.plan.nodes, "3 voters and 2 non-voters");
+    let findings: Vec<_> = variant.deployment.findings.iter().map(|finding| &*finding.what).collect();
+    for part in ["Only 3 of the 5 servers can lead", "One zone holds 2 of the 3 voters"] {
+        assert!(findings.iter().any(|what| what.starts_with(part)), "{findings:?}");
+    }
+    let folder = tempfile::tempdir().unwrap();
+    variant.plan.write(folder.path()).unwrap();
+    assert!(has(&variant, Event::ZoneLost));
+    for drill in &variant.plan.drills {
+        let scenario =
+            vaultquake_scenario::load_scenario(&folder.path().join(super::file_name(drill.event))).unwrap();
+        let numbers: Vec<_> = scenario.non_voters().iter().map(|node| node.as_str()).collect();
+        assert_eq!(numbers, [["n4", "n5"], ["n3", "n4"], ["n2", "n3"]][usize::from(drill.first_host) - 1]);
+    }
+
+    let of_vault = crate::testing::variant(&[
+        RAFT,
+        ("vaultquake.yaml", &sheet.replace("openbao@2.7.2", "vault@1.21.4")),
+    ]);
+    assert_eq!(of_vault.plan.nodes, "3 nodes");
+    assert!(of_vault.plan.assumptions.concat().contains("no node for your 2 non-voters"));
+}

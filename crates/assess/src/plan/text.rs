@@ -18,6 +18,7 @@ const PROBE_RATE: f64 = 4.0;
 const TRAFFIC_RATE_MAX: f64 = 4.0;
 
 pub const BLUEPRINT: &str = "blueprint.yaml";
+const ONLY_VOTERS: &str = "only-voters.yaml";
 const WARM_UP: Span = Span::from_secs(2);
 const STEADY: Span = Span::from_secs(5);
 
@@ -32,9 +33,36 @@ pub struct Writer<'w> {
 impl Writer<'_> {
     pub fn shared_files(&self) -> Vec<(String, String)> {
         let mut files = vec![(BLUEPRINT.to_owned(), self.blueprint(self.deployment.facts.node_count()))];
+        if self.deployment.facts.non_voter_count() > 0 {
+            files.push((ONLY_VOTERS.to_owned(), self.blueprint(self.deployment.facts.voter_count())));
+        }
         files.extend(self.route.files.iter().cloned());
         files.extend(self.rules.into_iter().flat_map(alerts::files));
         files
+    }
+
+    /// For the drills that name nodes, and run without the user's files.
+    pub fn blueprint_of_voters(&self) -> &'static str {
+        if self.deployment.facts.non_voter_count() > 0 { ONLY_VOTERS } else { BLUEPRINT }
+    }
+
+    /// Their indexes among the hosts.
+    pub fn non_voter_places(&self) -> Vec<usize> {
+        vaultquake_twin::non_voters::places(
+            self.deployment,
+            self.hosts,
+            self.deployment.facts.node_count().into(),
+        )
+    }
+
+    /// Their ids, if `first_host` is `n1`.
+    fn non_voters(&self, first_host: u8) -> Node {
+        let count = usize::from(self.deployment.facts.node_count());
+        let number = |index: usize| (index + count + 1 - usize::from(first_host)) % count + 1;
+        self.non_voter_places()
+            .into_iter()
+            .map(|index| Node::from(json!(format!("n{}", number(index)))))
+            .collect()
     }
 
     /// `null` unless some of its options are known.
@@ -92,6 +120,7 @@ impl Writer<'_> {
         let subject = capitalised(describe(event).subject);
         let summary = format!("{subject} loses no acknowledged write, and the cluster recovers.");
         let mut file = head(event, &summary, BLUEPRINT).with("autopilot", self.autopilot(event));
+        file.set("non_voters", self.non_voters(first_host));
         let synchronous = self.deployment.operations.synchronous_commit.as_ref();
         if storage(self.deployment) == Storage::Postgresql && synchronous.is_some_and(|commit| !commit.value)
         {

@@ -20,13 +20,13 @@ const REMOVED_AFTER_S: u64 = 85;
 const CLEANUP_IN_TIME: Span = Span::from_secs(300);
 
 fn has_spare_voter(deployment: &Deployment) -> bool {
-    deployment.facts.storage_type() == "raft" && deployment.facts.node_count() >= 3
+    deployment.facts.storage_type() == "raft" && deployment.facts.voter_count() >= 3
 }
 
 /// After all nodes but two are replaced, the next one costs the quorum unless dead voters were removed.
 pub fn nodes_replaced(deployment: &Deployment, failover_s: u64) -> Choice {
     let operations = &deployment.operations;
-    let nodes = u64::from(deployment.facts.node_count());
+    let nodes = u64::from(deployment.facts.voter_count());
     if deployment.is_on_kubernetes {
         return NotNeeded("a new pod keeps its name and its volumes, so a rolling restart shows it");
     } else if operations.replacing_group().is_none() || !has_spare_voter(deployment) {
@@ -85,7 +85,7 @@ pub fn seal_token_ends(deployment: &Deployment) -> Choice {
 }
 
 fn restart(target: Target, at: Span, deployment: &Deployment) -> Choice {
-    let target = if deployment.facts.node_count() == 1 { Target::Leader } else { target };
+    let target = if deployment.facts.voter_count() == 1 { Target::Leader } else { target };
     Choice::Run(Fault::held(Step { at, ..step(FaultKind::Restart, target) }, 1))
 }
 

@@ -227,7 +227,7 @@ fn explain(
         (Blocker::Cluster, _) => (
             format!("{} stops the service until a person acts. {watched}", capitalised(&events)),
             vec![deployment.facts.nodes.location().unwrap_or(&server.storage_location).clone()],
-            (deployment.facts.node_count() < 3).then_some(
+            (deployment.facts.voter_count() < 3).then_some(
                 "Run three nodes on a storage that elects a leader. A move to another storage needs \
                  `operator migrate`, with the servers stopped.",
             ),

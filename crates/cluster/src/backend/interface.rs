@@ -225,10 +225,16 @@ pub trait Cluster: Send + Sync {
         self.nodes().len()
     }
 
+    /// The founders that join without a vote.
+    #[doc(hidden)]
+    fn non_voters(&self) -> &[NodeId] {
+        &[]
+    }
+
     /// The nodes that form the cluster. The others are started when they join.
     #[doc(hidden)]
     fn founders(&self) -> &[Node] {
-        self.nodes().get(..self.voters()).unwrap_or(self.nodes())
+        self.nodes().get(..self.voters() + self.non_voters().len()).unwrap_or(self.nodes())
     }
 
     #[doc(hidden)]

@@ -12,6 +12,7 @@ pub struct ClusterView {
     ids: Vec<NodeId>,
     /// The ids by which Raft knows these nodes.
     raft_ids: Vec<NodeId>,
+    non_voters: Vec<NodeId>,
     unseal_takes_ms: AtomicU64,
     distances: std::sync::OnceLock<LinkMap>,
     roles: Vec<AtomicU8>,
@@ -78,6 +79,7 @@ impl ClusterView {
             clock_offsets_s: Default::default(),
             unseal_takes_ms: AtomicU64::new(0),
             distances: Default::default(),
+            non_voters: Vec::new(),
             raft_ids: ids.clone(),
             ids,
         }
@@ -91,6 +93,23 @@ impl ClusterView {
     #[doc(hidden)]
     pub fn raft_ids(&self) -> &[NodeId] {
         &self.raft_ids
+    }
+
+    #[doc(hidden)]
+    pub fn with_non_voters(self, non_voters: Vec<NodeId>) -> Self {
+        Self { non_voters, ..self }
+    }
+
+    /// The nodes that count for no quorum, and never lead.
+    #[doc(hidden)]
+    pub fn non_voters(&self) -> &[NodeId] {
+        &self.non_voters
+    }
+
+    /// Those of [`Self::running`] that vote.
+    #[doc(hidden)]
+    pub fn running_voters(&self) -> Vec<NodeId> {
+        self.those(Presence::Running, &self.ids).filter(|id| !self.non_voters.contains(id)).cloned().collect()
     }
 
     /// The id of the node that Raft knows by this one. An unknown member keeps its own.

@@ -60,7 +60,13 @@ impl DataDir {
     }
 
     pub fn write_recovery_file(&self, peers: &[DataDir]) -> io::Result<()> {
-        let peer = |peer: &DataDir| json!({ "id": peer.node, "address": peer.raft_addr, "non_voter": false });
+        self.write_recovery_file_beside(&[], peers)
+    }
+
+    /// The same where `non_voters` stay without a vote.
+    #[doc(hidden)]
+    pub fn write_recovery_file_beside(&self, non_voters: &[NodeId], peers: &[DataDir]) -> io::Result<()> {
+        let peer = |peer: &DataDir| json!({ "id": peer.node, "address": peer.raft_addr, "non_voter": non_voters.contains(&peer.node) });
         let peers: Vec<_> = peers.iter().map(peer).collect();
         fs::write(self.recovery_file(), serde_json::to_vec(&peers)?)
     }

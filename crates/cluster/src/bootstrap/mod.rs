@@ -42,7 +42,8 @@ pub use node_health::{HEALTH_CHECK, NodeHealth, wait_for_redundancy, wait_until_
 pub use quick_start::QuickStart;
 pub(crate) use raft_init::form_from;
 pub use raft_init::{
-    Formed, activate, form, form_running, initialise_quickly, join, join_within, joins_by_itself,
+    Formed, Suffrage, activate, describe_joins, form, form_running, initialise_quickly, join, join_as,
+    join_within, joins_by_itself,
 };
 pub use resource_log::{CreatedResource, ResourceLog, find_ours, is_ours, made_file, prefix_of, remove};
 pub use store_cache::SavedState;

@@ -1,5 +1,5 @@
-//! Forms one cluster from running nodes: initialises the first, unseals all, and with Raft joins the others
-//! as voters.
+//! Forms one cluster from running nodes: initialises the first, unseals all, and with Raft joins the
+//! others.
 
 use super::node_health::{wait_for_redundancy, wait_until_healthy};
 use super::{BootstrapError, Progress, QuickStart, SavedState, unseal};
@@ -17,6 +17,35 @@ pub struct Formed {
     pub ready_at: Instant,
     /// Whether the first node started with saved storage.
     pub reused_state: bool,
+}
+
+/// Whether a node joins with a vote.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Suffrage {
+    Voter,
+    NonVoter,
+}
+
+impl Suffrage {
+    pub fn of(node: &NodeId, non_voters: &[NodeId]) -> Self {
+        if non_voters.contains(node) { Self::NonVoter } else { Self::Voter }
+    }
+
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Voter => "voter",
+            Self::NonVoter => "non-voter",
+        }
+    }
+}
+
+/// The step in which `joined` nodes have joined the first, for a progress line.
+pub fn describe_joins(joined: usize, non_voters: usize) -> String {
+    if non_voters == 0 {
+        format!("join {joined} nodes as voters")
+    } else {
+        format!("join {joined} nodes, {non_voters} of them without a vote")
+    }
 }
 
 /// The first election alone takes 10 s at the server's default timing.
@@ -138,7 +167,7 @@ async fn form_with(
     };
     let at_least =
         if saved.is_some_and(|(saved, _)| saved.is_filled()) { FILLED_WITHIN } else { Duration::ZERO };
-    join_all(nodes, None, access, ca_file, at_least, progress).await
+    join_all(nodes, cluster.non_voters(), None, access, ca_file, at_least, progress).await
 }
 
 /// The storage can only be copied while the node is down.
@@ -175,7 +204,7 @@ pub async fn form_running(
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
     let access = initialise(nodes.first().ok_or_else(no_node)?, seal, progress).await?;
-    join_all(nodes, first_addr, access, ca_file, Duration::ZERO, progress).await
+    join_all(nodes, &[], first_addr, access, ca_file, Duration::ZERO, progress).await
 }
 
 fn no_node() -> BootstrapError {
@@ -193,6 +222,7 @@ async fn wait_until_active(client: &Client, within: Duration) -> Result<(), Clie
 /// `at_least`.
 async fn join_all(
     nodes: &[Node],
+    non_voters: &[NodeId],
     first_addr: Option<&str>,
     access: Credentials,
     ca_file: Option<&Path>,
@@ -211,15 +241,17 @@ async fn join_all(
         })?),
     };
     let within = VOTERS_WITHIN.max(at_least);
-    let joins = others
-        .iter()
-        .map(|node| join_within(node, first_addr, ca_text.as_deref(), &access, &operator, within));
+    let joins = others.iter().map(|node| {
+        let suffrage = Suffrage::of(&node.id, non_voters);
+        join_as(suffrage, node, first_addr, ca_text.as_deref(), &access, &operator, within)
+    });
     let joins = futures_util::future::try_join_all(joins).await?;
-    progress.step(&format!("join {} nodes as voters", others.len()), began.elapsed());
+    progress.step(&describe_joins(others.len(), non_voters.len()), began.elapsed());
 
     let began = Instant::now();
-    wait_for_redundancy(&operator, nodes.len(), within).await?;
-    progress.step(&format!("{} healthy voters", nodes.len()), began.elapsed());
+    let voters = nodes.len() - non_voters.len();
+    wait_for_redundancy(&operator, voters, within).await?;
+    progress.step(&format!("{voters} healthy voters"), began.elapsed());
     Ok(Formed { access, joins, ready_at: Instant::now(), reused_state: false })
 }
 
@@ -341,6 +373,19 @@ pub async fn join_within(
     operator: &Client,
     within: Duration,
 ) -> Result<(NodeId, Instant, Instant), BootstrapError> {
+    join_as(Suffrage::Voter, node, first_addr, ca_text, access, operator, within).await
+}
+
+/// Does the same for a node that may stay without a vote.
+pub async fn join_as(
+    suffrage: Suffrage,
+    node: &Node,
+    first_addr: &str,
+    ca_text: Option<&str>,
+    access: &Credentials,
+    operator: &Client,
+    within: Duration,
+) -> Result<(NodeId, Instant, Instant), BootstrapError> {
     let client = Client::new(&node.endpoint)?;
     tracing::info!("joining {} to the cluster", node.id);
     let asked = Instant::now();
@@ -348,20 +393,24 @@ pub async fn join_within(
     if let Some(text) = ca_text {
         body["leader_ca_cert"] = text.into();
     }
+    if suffrage == Suffrage::NonVoter {
+        body["non_voter"] = true.into();
+    }
     // A leader that is new, or busy with the loss of a node, may refuse the first request.
     wait_until(&format!("{} is allowed to join", node.id), JOIN_WITHIN, ASK_AGAIN, || async {
         client.post("sys/storage/raft/join", body.clone()).await.map_err(String::from)
     })
     .await?;
     unseal(&client, access, within).await?;
-    wait_until(&format!("{} is a voter", node.id), within, EVERY, || async {
+    wait_until(&format!("{} is a {}", node.id, suffrage.name()), within, EVERY, || async {
         let response = operator.get("sys/storage/raft/configuration").await?;
         let servers = response.body["data"]["config"]["servers"].as_array().cloned().unwrap_or_default();
         // The leader hears from a new follower only after the follower has looked for the leader. By itself
         // it does that every 2.5 s, and also when it is asked who leads.
         let _ = client.get("sys/leader").await;
         match servers.iter().find(|server| server["node_id"] == node.id.as_str()) {
-            Some(server) if server["voter"] == true => Ok(()),
+            Some(server) if server["voter"] == (suffrage == Suffrage::Voter) => Ok(()),
+            Some(server) if server["voter"] == true => Err("a voter".to_owned()),
             Some(_) => Err("a non-voter".to_owned()),
             None => Err("not a member".to_owned()),
         }

@@ -10,6 +10,7 @@ use crate::machine::poll_until;
 use crate::machine::ports::{self, ReservedPort};
 use crate::proxy::{Dialers, Front, Proxy};
 use rustix::process::Signal;
+use std::collections::BTreeSet;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -27,6 +28,8 @@ pub struct SealKms {
     there_since: Mutex<Option<Instant>>,
     port: ReservedPort,
     short_token: Arc<ShortToken>,
+    /// The nodes for whose sake it refuses to decrypt.
+    kept_sealed: tokio::sync::Mutex<BTreeSet<NodeId>>,
 }
 
 enum KmsProvider {
@@ -76,6 +79,7 @@ impl SealKms {
             front: OnceLock::new(),
             there_since: Mutex::default(),
             short_token: Arc::default(),
+            kept_sealed: Default::default(),
             port: ports::reserve(1).map_err(failed)?.remove(0),
         })
     }
@@ -99,6 +103,18 @@ impl SealKms {
         self.front.set(front).map_err(|_| failed("it has a proxy already"))?;
         self.mark_usable();
         Ok(())
+    }
+
+    /// Does the same also for a second cluster, whose way to it no fault closes.
+    #[doc(hidden)]
+    pub fn open_for_cluster_at(&self, host: Ipv4Addr) -> Done<()> {
+        let Some(first) = self.front.get() else { return self.open_at(host) };
+        if first.listen.ip() == host {
+            return Ok(());
+        }
+        let listen = SocketAddr::from((host, self.port.port()));
+        let front = Front { listen, party: party(), behind: first.behind, dialers: Dialers::Clients };
+        self.proxy.open(&front).map_err(failed)
     }
 
     /// The stanza with which a node uses this KMS.
@@ -135,7 +151,35 @@ impl SealKms {
 
     /// For how long the key has been usable; `None` while it is not.
     pub fn available_for(&self) -> Option<Duration> {
-        self.there_since.lock().unwrap().map(|since| since.elapsed())
+        let decrypts = self.kept_sealed.try_lock().is_ok_and(|nodes| nodes.is_empty());
+        self.there_since.lock().unwrap().filter(|_| decrypts).map(|since| since.elapsed())
+    }
+
+    /// Refuses to decrypt, so that `node` starts and stays sealed. Without any KMS it would exit. Nodes that
+    /// are unsealed go on, because they have their key.
+    #[doc(hidden)]
+    pub async fn keep_sealed(&self, node: &NodeId) -> Done<()> {
+        let mut nodes = self.kept_sealed.lock().await;
+        self.sealable()?.allow(&["encrypt"]).await?;
+        nodes.insert(node.clone());
+        Ok(())
+    }
+
+    /// Decrypts again, unless another node is kept sealed.
+    #[doc(hidden)]
+    pub async fn let_unseal(&self, node: &NodeId) -> Done<()> {
+        let mut nodes = self.kept_sealed.lock().await;
+        if nodes.remove(node) && nodes.is_empty() {
+            self.sealable()?.allow(&["encrypt", "decrypt"]).await?;
+            self.there_since.lock().unwrap().iter_mut().for_each(|since| *since = Instant::now());
+        }
+        Ok(())
+    }
+
+    /// Whether [`Self::keep_sealed`] works.
+    #[doc(hidden)]
+    pub fn can_keep_sealed(&self) -> bool {
+        self.sealable().is_ok()
     }
 
     #[deprecated = "use `available_for`"]

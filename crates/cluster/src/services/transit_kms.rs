@@ -177,13 +177,17 @@ impl TransitServer {
     async fn make_key(&mut self) -> Done<()> {
         self.ask(Method::POST, &format!("sys/mounts/{MOUNT}"), json!({ "type": "transit" })).await?;
         self.ask(Method::POST, &format!("{MOUNT}/keys/{KEY}"), json!({})).await?;
-        let rules = ["encrypt", "decrypt"]
-            .map(|what| format!("path \"{MOUNT}/{what}/{KEY}\" {{ capabilities = [\"update\"] }}\n"));
-        let policy = json!({ "policy": rules.concat() });
-        self.ask(Method::PUT, "sys/policies/acl/seal", policy).await?;
+        self.allow(&["encrypt", "decrypt"]).await?;
         let token = json!({ "policies": ["seal"], "no_default_policy": true, "no_parent": true });
         self.token = self.create_token(token).await?;
         Ok(())
+    }
+
+    /// Sets what the token of a seal may do with the key.
+    pub async fn allow(&self, operations: &[&str]) -> Done<()> {
+        let rule = |what| format!("path \"{MOUNT}/{what}/{KEY}\" {{ capabilities = [\"update\"] }}\n");
+        let policy = json!({ "policy": operations.iter().map(rule).collect::<String>() });
+        self.ask(Method::PUT, "sys/policies/acl/seal", policy).await.map(drop)
     }
 
     /// It has the default policy, which lets it renew itself.

@@ -21,6 +21,7 @@ mod application;
 mod clock;
 mod copy_log;
 mod describe_container;
+mod error;
 mod link_agents;
 mod node_image;
 mod nodes;
@@ -28,6 +29,7 @@ mod resource_fault;
 
 pub use abilities::{NEEDS_LOCAL_ENGINE, engine_lacks};
 pub use clock::clock_unsupported;
+pub use error::DockerClusterError;
 pub use link_agents::LinkOptions;
 pub use node_image::licence_variable;
-pub use nodes::{DockerCluster, DockerClusterError, DockerOptions, NodeContainer};
+pub use nodes::{DockerCluster, DockerOptions, NodeContainer};

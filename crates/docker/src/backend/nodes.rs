@@ -4,13 +4,13 @@ use super::abilities::engine_lacks;
 use super::clock::ContainerClock;
 use super::copy_log::LogCopy;
 use super::describe_container::{CONNECT_WITHIN, connecting, describe_state, visible_pid};
+use super::error::DockerClusterError;
 use super::link_agents::{LinkOptions, NodeLinks};
 use super::node_image::{NodeImage, open_to_any_user};
 use crate::engine::{
     ContainerState, DockerError, Engine, EngineWatch, MadeList, Owner, RunnerContext, candidates, made_file,
 };
 use async_trait::async_trait;
-use std::io;
 use std::net::{IpAddr, Ipv4Addr};
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
@@ -28,7 +28,6 @@ use vaultquake_cluster::backend::{
 };
 use vaultquake_cluster::machine::MountedDisk;
 use vaultquake_model::error::Result;
-use vaultquake_model::record::RecordError;
 use vaultquake_model::{Blueprint, Deployment, Disk, NodeId, ResourceFault, ServerTuning, UpgradeSide, bail};
 
 pub struct DockerOptions<'a> {
@@ -63,6 +62,7 @@ pub struct DockerCluster {
     watch: EngineWatch,
     nodes: Vec<Node>,
     founders: usize,
+    non_voters: Vec<NodeId>,
     slots: Vec<Slot>,
     ca_file: Option<PathBuf>,
     ca: Option<RunCa>,
@@ -96,16 +96,6 @@ pub struct NodeContainer {
     pub address: IpAddr,
     /// The network that the nodes share.
     pub network: String,
-}
-
-#[derive(Debug, thiserror::Error)]
-pub enum DockerClusterError {
-    #[error(transparent)]
-    Engine(#[from] DockerError),
-    #[error(transparent)]
-    Record(#[from] RecordError),
-    #[error("cannot prepare the nodes: {0}")]
-    Nodes(#[from] io::Error),
 }
 
 /// Every node has its own address in the network, so all can use the same ports.
@@ -148,6 +138,7 @@ impl DockerCluster {
             made,
             nodes: Vec::new(),
             founders: 0,
+            non_voters: Vec::new(),
             slots: Vec::new(),
             ca_file: None,
             ca: None,
@@ -180,6 +171,7 @@ impl DockerCluster {
             self.engine.reconnect_container(&runner.container, &self.network, self.gateway).await?;
         }
         self.founders = usize::from(options.blueprint.nodes);
+        self.non_voters = options.deployment.membership.non_voters_among(options.blueprint.nodes);
         let all = self.founders + options.deployment.membership.spare_nodes;
         let addresses = (0..all).map(|index| NodeAddresses {
             api: (subnet.node(index), API_PORT).into(),
@@ -356,7 +348,11 @@ impl Cluster for DockerCluster {
     }
 
     fn voters(&self) -> usize {
-        self.founders
+        self.founders - self.non_voters.len()
+    }
+
+    fn non_voters(&self) -> &[NodeId] {
+        &self.non_voters
     }
 
     fn lacks(&self, ability: Ability) -> Option<String> {

@@ -19,8 +19,10 @@ fn read<T>(value: Option<T>, path: &str) -> Fact<T> {
 pub fn facts(record: &Record) -> Facts {
     let is_type =
         |name: &String| name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter));
-    let living = u8::try_from(record.living_voters()).ok().filter(|count| *count > 0);
-    let mut nodes = read(living, record.listed_by.as_deref().unwrap_or(&record.address));
+    let listed_by = record.listed_by.as_deref().unwrap_or(&record.address);
+    let non_voters = record.non_voters().filter(|member| member.is_alive != Some(false)).count();
+    let count = |count: usize| u8::try_from(count).ok().filter(|_| record.living_voters() > 0);
+    let mut nodes = read(count(record.living_voters() + non_voters), listed_by);
     if record.voters().any(|voter| voter.is_alive.is_none()) {
         nodes = nodes.doubted("not every voter is known to be alive");
     }
@@ -31,6 +33,7 @@ pub fn facts(record: &Record) -> Facts {
             "sys/health",
         ),
         nodes,
+        non_voters: read(count(non_voters), listed_by),
         storage: read(record.storage.clone().filter(is_type), "sys/seal-status"),
         seal: read(record.seal.clone().filter(is_type), "sys/seal-status"),
         audit: audit_devices(record),
@@ -96,6 +99,7 @@ pub fn overrule(mut stated: Facts, told: Facts) -> Facts {
     give_way(&mut stated.product, &told.product);
     give_way(&mut stated.version, &told.version);
     give_way(&mut stated.nodes, &told.nodes);
+    give_way(&mut stated.non_voters, &told.non_voters);
     give_way(&mut stated.storage, &told.storage);
     give_way(&mut stated.seal, &told.seal);
     give_way(&mut stated.audit, &told.audit);

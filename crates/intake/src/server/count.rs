@@ -23,7 +23,15 @@ pub fn count(nodes: &[Node], balancer: Option<&Balancer>) -> Fact<u8> {
     let joins = nodes.iter().filter_map(Node::joins).filter(|joins| joins.is_complete);
     let members: BTreeSet<_> = joins.flat_map(|joins| joins.addresses).collect();
     let is_member = |node: &Node| members.iter().any(|address| node.is_at(address));
-    if members.len() == usize::from(most.value) && nodes.iter().all(is_member) {
+    // A non-voter never leads, so `retry_join` need not list it.
+    let unlisted: Vec<_> = nodes.iter().filter(|node| !is_member(node)).collect();
+    let is_non_voter = |node: &&Node| {
+        node.storage_option(crate::non_voters::OPTION).is_some_and(|option| option.value == "true")
+    };
+    if members.len() + unlisted.len() == usize::from(most.value)
+        && !members.is_empty()
+        && unlisted.iter().all(is_non_voter)
+    {
         Fact::Read(most.value, most.location)
     } else {
         Fact::guessed(

@@ -34,6 +34,7 @@ pub fn facts(file: SheetEntry) -> Result<Facts> {
         product: server.map(|(product, _)| product),
         version,
         nodes: stated(file, "nodes", |entry| entry.count(COUNTS))?,
+        non_voters: stated(file, "non_voters", |entry| entry.count(0..=*COUNTS.end()))?,
         zones: stated(file, "zones", |entry| entry.count(COUNTS))?,
         storage: stated(file, "storage", stanza_type)?,
         seal: stated(file, "seal", stanza_type)?,

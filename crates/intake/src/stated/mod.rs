@@ -21,7 +21,7 @@ use vaultquake_configcheck::nearest;
 use vaultquake_input::{InputError, line_and_message, read_text};
 use vaultquake_model::{Span, fits_glob};
 
-const KEYS: [&str; 35] = [
+const KEYS: [&str; 36] = [
     "kind",
     "slo",
     "failover",
@@ -32,6 +32,7 @@ const KEYS: [&str; 35] = [
     "events_per_month",
     "server",
     "nodes",
+    "non_voters",
     "zones",
     "sites",
     "storage",

@@ -45,6 +45,7 @@ pub fn promises_schema() -> Value {
         "events_per_month": key(&rates, "How often each kind of event happens in a month."),
         "server": key(&json!({ "type": "string" }), "The product and its version, such as `vault@1.21.4`."),
         "nodes": key(&count, "The number of servers."),
+        "non_voters": key(&json!({ "type": "integer", "minimum": 0, "maximum": COUNTS.end() }), "How many of the servers do not vote."),
         "zones": key(&count, "The number of zones over which the servers are spread evenly."),
         "sites": key(&vaultquake_model::Sites::schema(), "The servers of each site, the `round_trip` between sites, and the site of the `clients`."),
         "storage": key(&json!({ "enum": stanza_types("storage") }), "The type of the storage."),

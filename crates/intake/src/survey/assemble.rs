@@ -113,6 +113,7 @@ fn with_facts(
     let loose = files.iter().filter(|_| is_plain).filter_map(|file| file.source());
     let beside: Vec<_> = installed.iter().chain(loose).collect();
     deployment.server.hosts = hosts::hosts(&deployment, &nodes, found, &beside);
+    crate::non_voters::settle(&mut deployment);
     name_unit(&mut deployment);
     operations::add_upkeep(&mut deployment, &nodes, tree);
     add_image_finding(&mut deployment, &nodes, upgraded_to);

@@ -68,8 +68,8 @@ fn failover(
     fault: &FaultFact,
     applied_ms: f64,
 ) -> (Failover, Vec<RouteRecovery>) {
-    let running = facts.running_at(fault.requested_ms.next_down()).len();
-    let left = running.saturating_sub(fault.down().len());
+    let running = facts.voters_among(facts.running_at(fault.requested_ms.next_down()));
+    let left = running.saturating_sub(facts.voters_among(fault.down()));
     let too_few = if facts.run.info.scenario.storage().is_raft() { running / 2 } else { 0 };
     let everyone = fault.kind == FaultKind::StepDown || left <= too_few || facts.lost_quorum(fault).is_some();
     let survivors = Survivors { fault, everyone };

@@ -154,7 +154,7 @@ pub(super) fn faults(run: &SavedRun) -> Vec<FaultFact> {
                 heal_failed: None,
                 network: link.as_ref().map(|link| {
                     let all: Vec<_> = running_at(run, &faults, t_ms).into_iter().cloned().collect();
-                    NetworkFact::new(link, &all, nodes)
+                    NetworkFact::new(link, run.info.scenario.non_voters(), &all, nodes)
                 }),
                 strain: *strain,
             }),

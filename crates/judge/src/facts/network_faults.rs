@@ -22,12 +22,16 @@ pub struct NetworkFact {
 }
 
 impl NetworkFact {
-    pub(super) fn new(asked: &LinkFault, all: &[NodeId], hit: &[NodeId]) -> Self {
+    pub(super) fn new(asked: &LinkFault, non_voters: &[NodeId], all: &[NodeId], hit: &[NodeId]) -> Self {
         Self {
             asked: asked.clone(),
-            without_quorum: asked.without_quorum(all, hit).into_iter().collect(),
-            cut_off: asked.without_quorum(all, hit).into_iter().chain(asked.without_storage(hit)).collect(),
-            takes_out: asked.unavailable_nodes(all, hit).into_iter().collect(),
+            without_quorum: asked.without_quorum_beside(non_voters, all, hit).into_iter().collect(),
+            cut_off: asked
+                .without_quorum_beside(non_voters, all, hit)
+                .into_iter()
+                .chain(asked.without_storage(hit))
+                .collect(),
+            takes_out: asked.unavailable_nodes_beside(non_voters, all, hit).into_iter().collect(),
             held_ms: Vec::new(),
             way: String::new(),
             effect_ms: 0.0,
@@ -142,5 +146,14 @@ mod tests {
         assert_eq!(row.links[0].asked.cut, Some(Cut::BlackHole));
         assert_eq!(row.links[0].during.as_ref().unwrap().arrived, 0);
         assert_eq!(row.links[0].after.as_ref().unwrap().delay_ms.unwrap().median, 0.2);
+    }
+
+    #[test]
+    fn a_side_with_the_non_voters_has_most_nodes_and_no_quorum() {
+        let run = isolated_run().build();
+        let asked = Facts::of(&run).faults[0].network.as_ref().unwrap().asked.clone();
+        let all = ["n1", "n2", "n3", "n4", "n5"].map(node);
+        let cut = super::NetworkFact::new(&asked, &all[3..], &all, &all[..2]);
+        assert!(all[2..].iter().all(|node| cut.without_quorum.contains(node)), "{:?}", cut.without_quorum);
     }
 }

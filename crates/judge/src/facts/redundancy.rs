@@ -32,7 +32,7 @@ fn voters(run: &SavedRun) -> usize {
     });
     match first {
         Some(count) if !run.info.backend_kind().owns_nodes() => count,
-        _ => run.info.nodes.len(),
+        _ => run.info.nodes.len().saturating_sub(run.info.scenario.non_voters().len()),
     }
 }
 
@@ -80,7 +80,8 @@ impl Redundancy {
         times_ms.sort_by(f64::total_cmp);
         let state = |t_ms: f64| {
             let voters = Voters::at(reported, t_ms)?;
-            let running = running_at(run, faults, t_ms);
+            let mut running = running_at(run, faults, t_ms);
+            running.retain(|node| run.info.scenario.votes(node));
             let is_settled = running.iter().all(|node| voters.healthy.contains(node));
             // Autopilot takes a dead node for healthy at first.
             let is_full = is_settled

@@ -14,8 +14,7 @@ use vaultquake_model::{FaultKind, Verdict, Violation, ViolationCode as Code};
 
 /// The faults that left no majority.
 fn losses_of_quorum<'f>(facts: &'f Facts) -> impl Iterator<Item = &'f FaultFact> {
-    let leaves_none =
-        |fault: &&FaultFact| facts.nodes().saturating_sub(fault.nodes.len()) <= facts.nodes() / 2;
+    let leaves_none = |fault: &&FaultFact| !facts.keeps_majority_without(&fault.nodes);
     facts
         .faults
         .iter()

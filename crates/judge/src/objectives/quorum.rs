@@ -25,7 +25,7 @@ pub fn judge(facts: &Facts, bound: Bound) -> Judged {
 /// `None` if no node was cut off from a majority.
 fn figure(facts: &Facts, cut: &FaultFact, bound: &Bound) -> Option<Measurement> {
     let network = cut.network.as_ref().filter(|network| !network.without_quorum.is_empty())?;
-    let all = facts.nodes();
+    let all = facts.voter_count();
     let times = network.cut_off_ms(&network.without_quorum[0], facts.end_ms);
     let fits = |op: &Request, (from_ms, until_ms): &(f64, f64)| {
         op.sent_ms() >= *from_ms && op.done_ms() <= *until_ms
@@ -47,7 +47,7 @@ fn figure(facts: &Facts, cut: &FaultFact, bound: &Bound) -> Option<Measurement> 
     } else if few.attempts < ATTEMPTS_MIN {
         Measurement::unknown(format!("only {} writes were sent to nodes that were cut off", few.attempts))
     } else if many.acknowledges {
-        Measurement::exact(bound, (all - network.without_quorum.len()) as f64)
+        Measurement::exact(bound, all.saturating_sub(facts.voters_among(&network.without_quorum)) as f64)
     } else {
         Measurement::unknown("no node acknowledged a write during that time")
     };

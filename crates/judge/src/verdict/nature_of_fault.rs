@@ -25,7 +25,7 @@ fn causes(facts: &Facts, fault: &FaultFact, breakage: Breakage, row: &str, viola
                     .is_some_and(|(_, read_ms)| fault.is_felt_in(read_ms - ELECTION_MS, read_ms))
         }
         Breakage::NewestChanges => {
-            let has_majority = facts.nodes().saturating_sub(fault.nodes.len()) > facts.nodes() / 2;
+            let has_majority = facts.keeps_majority_without(&fault.nodes);
             let is_about_changes = Criterion::find(row).is_some_and(|it| it.invalidated_by_restore)
                 || violation.typed_code() == Some(Code::TwoLeadersSameVersion);
             !has_majority

@@ -4,7 +4,7 @@
 use crate::compare::metrics::counts;
 use crate::facts::Facts;
 use std::collections::BTreeSet;
-use vaultquake_model::{Event, ObjectiveRow, SealKind, Verdict, counted};
+use vaultquake_model::{Event, ObjectiveRow, SealKind, Verdict, describe_nodes};
 
 const UNCERTAIN: &str = "this value is uncertain, because the run was short or disturbed";
 
@@ -42,9 +42,12 @@ pub(super) fn what_ran(facts: &Facts) -> Option<String> {
     let seal = match blueprint.seal.kind {
         _ if deployment.from_snapshot => "the seal of the snapshot".to_owned(),
         SealKind::Shamir => "a Shamir seal".to_owned(),
+        kind if scenario.seal_name() != kind.name() => {
+            format!("a local key for your {} seal", scenario.seal_name())
+        }
         kind => format!("a local {} seal", kind.name()),
     };
     let data = if deployment.from_snapshot { "the snapshot's data beside test data" } else { "test data" };
-    let nodes = counted(facts.nodes() as u64, "node");
+    let nodes = describe_nodes(facts.nodes() as u8, scenario.non_voters().len() as u8);
     Some(format!("what ran: {nodes} with {} storage, {tls}, {seal}, and {data}", scenario.storage()))
 }

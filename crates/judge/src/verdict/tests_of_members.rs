@@ -115,3 +115,28 @@ fn a_removed_member_is_a_reason_also_if_its_cluster_could_not_be_restored() {
         "{reasons:?}"
     );
 }
+
+#[test]
+fn non_voters_that_run_are_no_quorum() {
+    let outage_ms = 12e3..31e3;
+    let write =
+        move |t_ms| if outage_ms.contains(&t_ms) { Response::refused(1.0) } else { Response::ok(2.0) };
+    let mut run = RunBuilder::new()
+        .load("kv2.write", "leader", 20.0)
+        .phases(2e3, 12e3, 31e3, 45e3)
+        .event(0.0, voters(&["n1", "n2", "n3"], &[], 1))
+        .requested(12e3, "f1", FaultKind::Kill, "n1+n2", &["n1", "n2"])
+        .applied(12e3, "f1")
+        .event(30e3, Event::HealRequested { fault: "f1".into() })
+        .healed(31e3, "f1")
+        .traffic(0, 0.0, 45e3, write)
+        .build();
+    let non_voters = ["n4", "n5"].map(node);
+    run.info.nodes.extend(non_voters.clone().map(|id| NodeInfo { id, api_addr: String::new() }));
+    run.info.scenario.deployment.membership.non_voters = non_voters.into();
+    let facts = crate::facts::Facts::of(&run);
+    let lost = facts.lost_quorum(&facts.faults[0]).unwrap();
+    assert!(lost.ends_with("1 of 3 voters were left, and n4, n5 ran without a vote"), "{lost}");
+    assert!(facts.keeps_majority_without(&["n1", "n4", "n5"].map(node)));
+    assert_eq!(facts.redundancy.full_at(5e3), Some(true));
+}

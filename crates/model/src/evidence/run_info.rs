@@ -93,6 +93,16 @@ impl Server {
             && Version::parse(&self.version).is_some_and(|it| it.series() >= (2, 7))
     }
 
+    /// Only Vault Enterprise and OpenBao 2.2 or newer let a node join without a vote.
+    #[doc(hidden)]
+    pub fn lacks_non_voters(&self) -> bool {
+        if self.is_vault() {
+            crate::enterprise_edition(&self.version).is_none()
+        } else {
+            Version::parse(&self.version).is_some_and(|it| it.series() < (2, 2))
+        }
+    }
+
     pub fn is_vault(&self) -> bool {
         self.product == Product::Vault.name()
     }

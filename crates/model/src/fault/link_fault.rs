@@ -153,6 +153,17 @@ impl LinkFault {
     /// The nodes that can no longer talk to a majority, which includes themselves. Talking needs both
     /// directions: where one is cut, no response arrives and no TCP connection is possible.
     pub fn without_quorum(&self, all: &[NodeId], hit: &[NodeId]) -> BTreeSet<NodeId> {
+        self.without_quorum_beside(&[], all, hit)
+    }
+
+    /// The same where `non_voters` count for no majority.
+    #[doc(hidden)]
+    pub fn without_quorum_beside(
+        &self,
+        non_voters: &[NodeId],
+        all: &[NodeId],
+        hit: &[NodeId],
+    ) -> BTreeSet<NodeId> {
         if self.impairment.cut.is_none() || !self.between.peers() {
             return BTreeSet::new();
         }
@@ -160,9 +171,10 @@ impl LinkFault {
         let hears = |deaf: &NodeId, speaker: &NodeId| {
             !grudge.get(deaf).is_some_and(|silenced| silenced.contains(speaker))
         };
+        let voters: Vec<_> = all.iter().filter(|node| !non_voters.contains(node)).collect();
         let talks_with =
-            |node: &NodeId| all.iter().filter(|other| hears(node, other) && hears(other, node)).count();
-        all.iter().filter(|node| talks_with(node) <= all.len() / 2).cloned().collect()
+            |node: &NodeId| voters.iter().filter(|other| hears(node, other) && hears(other, node)).count();
+        all.iter().filter(|node| talks_with(node) <= voters.len() / 2).cloned().collect()
     }
 
     /// The nodes that clients cannot talk to.
@@ -179,7 +191,19 @@ impl LinkFault {
 
     /// The nodes that cannot serve during the fault.
     pub fn unavailable_nodes(&self, all: &[NodeId], hit: &[NodeId]) -> BTreeSet<NodeId> {
-        &(&self.without_quorum(all, hit) | &self.unreachable(hit)) | &self.without_storage(hit)
+        self.unavailable_nodes_beside(&[], all, hit)
+    }
+
+    /// The same where `non_voters` count for no majority.
+    #[doc(hidden)]
+    pub fn unavailable_nodes_beside(
+        &self,
+        non_voters: &[NodeId],
+        all: &[NodeId],
+        hit: &[NodeId],
+    ) -> BTreeSet<NodeId> {
+        &(&self.without_quorum_beside(non_voters, all, hit) | &self.unreachable(hit))
+            | &self.without_storage(hit)
     }
 
     #[deprecated = "use `unavailable_nodes`"]

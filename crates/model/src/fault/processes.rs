@@ -83,8 +83,8 @@ pub static STEP_DOWN: Descriptor = Descriptor {
 pub static SEAL: Descriptor = Descriptor {
     name: "seal",
     description: "\
-        Seals the node through its API. Healed by unsealing it. `kms` is the server that keeps the key \
-        of a transit seal; while it is sealed, it answers every request with an error.",
+        Seals the node through its API. Healed by unsealing it, or with auto-unseal by a restart. `kms` is \
+        the server that keeps the key of a transit seal; while it is sealed, it answers every request with an error.",
     example: "seal: follower",
     done: "sealed",
     targets: &allowed_targets::SEALED,

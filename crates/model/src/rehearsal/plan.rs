@@ -52,6 +52,12 @@ pub struct PlannedCluster {
     pub findings_of_record: Vec<String>,
 }
 
+impl PlannedCluster {
+    pub fn non_voter_count(&self) -> usize {
+        self.nodes.iter().filter(|node| node.is_non_voter).count()
+    }
+}
+
 /// What no source says is a placeholder in capitals.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PlannedNode {
@@ -68,6 +74,8 @@ pub struct PlannedNode {
     /// The address of its API inside its own container.
     #[serde(default)]
     pub local_address: Option<String>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_non_voter: bool,
     /// Whether `--ready` has found the new version on it.
     #[serde(skip)]
     pub is_upgraded: bool,
@@ -86,6 +94,7 @@ impl PlannedNode {
             has_retry_join: false,
             service: None,
             local_address: None,
+            is_non_voter: false,
             is_upgraded: false,
         }
     }

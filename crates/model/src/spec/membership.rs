@@ -1,6 +1,6 @@
-//! Nodes that stay dead or join during a run, and autopilot's configuration.
+//! Nodes that do not vote, stay dead or join during a run, and autopilot's configuration.
 
-use crate::Span;
+use crate::{NodeId, Scenario, Span, counted};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -10,12 +10,54 @@ pub struct Membership {
     /// How many nodes are prepared beyond those of the blueprint, and not started with them.
     #[serde(default, skip_serializing_if = "crate::is_unstored")]
     pub spare_nodes: usize,
+    /// The nodes of the blueprint that join without a vote. `n1` is never one of them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub non_voters: Vec<NodeId>,
 }
 
 impl Membership {
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }
+
+    /// Those of a cluster of this size. A run also starts smaller ones, such as that of a restore.
+    pub fn non_voters_among(&self, nodes: u8) -> Vec<NodeId> {
+        (1..=nodes)
+            .map(|number| NodeId(format!("n{number}")))
+            .filter(|id| self.non_voters.contains(id))
+            .collect()
+    }
+}
+
+#[doc(hidden)]
+impl Scenario {
+    pub fn non_voters(&self) -> &[NodeId] {
+        &self.deployment.membership.non_voters
+    }
+
+    /// Whether the node counts for the quorum, and may lead.
+    pub fn votes(&self, node: &NodeId) -> bool {
+        !self.non_voters().contains(node)
+    }
+
+    /// Of the nodes that form the cluster.
+    pub fn voter_count(&self) -> u8 {
+        self.blueprint.nodes.saturating_sub(self.non_voters().len() as u8)
+    }
+
+    /// Such as `3 nodes`, or `3 voters and 2 non-voters`.
+    pub fn describe_nodes(&self) -> String {
+        describe_nodes(self.blueprint.nodes, self.non_voters().len() as u8)
+    }
+}
+
+/// Such as `3 nodes`, or `3 voters and 2 non-voters`.
+pub fn describe_nodes(all: u8, non_voters: u8) -> String {
+    if non_voters == 0 {
+        return counted(all.into(), "node");
+    }
+    let voters = counted(all.saturating_sub(non_voters).into(), "voter");
+    format!("{voters} and {}", counted(non_voters.into(), "non-voter"))
 }
 
 /// The options of `sys/storage/raft/autopilot/configuration`. `None` leaves an option as it is.

@@ -221,6 +221,13 @@ impl Scenario {
         self.expect.iter().any(|expected| expected == id)
     }
 
+    /// The type of the user's seal, where a stand-in runs for it, and otherwise that of the seal that runs.
+    #[doc(hidden)]
+    pub fn seal_name(&self) -> &str {
+        let kind = self.blueprint.seal.kind;
+        self.deployment.config.as_ref().map_or(kind.name(), |config| config.name_of_seal(kind))
+    }
+
     pub fn changes_members(&self) -> bool {
         self.timeline.iter().any(Step::changes_members)
     }

@@ -104,6 +104,12 @@ impl ServerConfig {
         }
     }
 
+    /// The type of its seal if `running` stands in for it, and otherwise that of `running`.
+    #[doc(hidden)]
+    pub fn name_of_seal(&self, running: SealKind) -> &str {
+        self.seal.as_deref().filter(|_| running == self.seal_kind()).unwrap_or(running.name())
+    }
+
     /// The storage on which nodes run.
     pub fn storage(&self) -> Storage {
         let named = self.options.iter().find_map(|option| match &option.value {

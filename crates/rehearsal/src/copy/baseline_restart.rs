@@ -74,5 +74,5 @@ async fn restart(
     let leader = active_node(cluster.founders(), OPENS_WITHIN).await?;
     step.active_ms = step.active_ms.or_else(|| Some(since(began)));
     let operator = Client::new(&leader.endpoint)?.with_token(&access.root_token);
-    Ok(wait_for_redundancy(&operator, cluster.founders().len(), OPENS_WITHIN).await?)
+    Ok(wait_for_redundancy(&operator, cluster.voters(), OPENS_WITHIN).await?)
 }

@@ -58,10 +58,11 @@ impl Restore<'_> {
         } else {
             String::new()
         };
+        let options = if setting.cluster.non_voter_count() > 0 { " \"${@:3}\"" } else { "" };
         let body = [
             format!("within {} has \"$1\" storage_type:raft || return", setting.wait_s),
             format!("within {patience} has \"$1\" initialized:true 2>/dev/null ||"),
-            format!("  on \"$1\" operator raft join{ca} \"$2\""),
+            format!("  on \"$1\" operator raft join{ca}{options} \"$2\""),
         ];
         function("join_to", body)
     }
@@ -148,8 +149,14 @@ impl Restore<'_> {
         script.request(format!("within {wait_s} on \"$(leader)\" token lookup"));
         self.open_namespaces(&mut script);
         script.platform(self.commands.open_to_clients());
-        for line in self.commands.for_each(&nodes[1..], &|target| self.join(target, &nodes[0])) {
+        let (non_voters, voters): (Vec<_>, Vec<_>) =
+            nodes[1..].iter().cloned().partition(|node| node.planned.is_non_voter);
+        for line in self.commands.for_each(&voters, &|target| self.join(target, &nodes[0])) {
             script.request(line);
+        }
+        for target in non_voters.iter().map(|node| self.commands.target(node)) {
+            let leader = self.commands.peer_address(&nodes[0]);
+            script.request(format!("join_to {target} {leader} -non-voter && unseal {target}"));
         }
         script.request(format!("within {wait_s} healthy {}", nodes.len()));
         PlanStep {

@@ -15,7 +15,7 @@ const PROMPTS: [&str; 2] = [
     r#"secret() { printf '%s: ' "$2" >&2; read -rs "$1" && echo >&2; }"#,
 ];
 
-const CHECKS: [&str; 8] = [
+const CHECKS: [&str; 7] = [
     r#"within() {
   local end=$((SECONDS + $1)) output
   shift
@@ -35,20 +35,27 @@ const CHECKS: [&str; 8] = [
   return 1
 }"#,
     r#"leads() { has "$(leader)" "version:$1"; }"#,
-    // A new leader takes every node to be healthy at first, so the nodes are asked too.
-    r#"healthy() {
+];
+
+/// A new leader takes every node to be healthy at first, so the nodes are asked too.
+fn healthy(non_voters: usize) -> String {
+    let expected = if non_voters == 0 { "$1".to_owned() } else { format!("$(($1 - {non_voters}))") };
+    format!(
+        r#"healthy() {{
   local node state voters unsealed=0
   for node in $(nodes); do has "$node" sealed:false && unsealed=$((unsealed + 1)); done
   state=$(on "$(leader)" read -format=json sys/storage/raft/autopilot/state | fields)
   voters=$(grep -cEx 'status:(leader|voter)' <<<"$state")
   echo "Of $1 nodes, $unsealed are unsealed and $voters vote."
-  [ "$unsealed" -ge "$1" ] && [ "$voters" = "$1" ] && ! grep -x healthy:false <<<"$state"
-}"#,
-];
+  [ "$unsealed" -ge "$1" ] && [ "$voters" = "{expected}" ] && ! grep -x healthy:false <<<"$state"
+}}"#
+    )
+}
 
 /// `more` are functions that only this page has.
 pub fn define_functions(setting: &Setting, commands: &dyn Commands, more: Vec<String>) -> PlanStep {
     let shared = PROMPTS.into_iter().chain(CHECKS).map(str::to_owned);
+    let shared = shared.chain([healthy(setting.cluster.non_voter_count())]);
     let mut script = Script::default();
     script.platform(commands.functions()).platform(shared).platform([unseal(setting)]).platform(more);
     PlanStep {

@@ -282,12 +282,15 @@ within 10 leads {old} || return
             sentences
                 .push(format!("Unsealing takes {}.", counted(setting.key_threshold as u64, "key share")));
         }
-        if setting.nodes.len() < 3 {
+        if node.planned.is_non_voter {
+            sentences.push("It counts for no quorum.".to_owned());
+        } else if setting.nodes.len() - setting.cluster.non_voter_count() < 3 {
             sentences.push("No client is served until it is back.".to_owned());
         } else if turn.led {
             sentences.push("It hands over as it stops, so do not make it step down.".to_owned());
         }
-        let role = if turn.led { "leader" } else { "standby" };
+        let follower = if node.planned.is_non_voter { "non-voter" } else { "standby" };
+        let role = if turn.led { "leader" } else { follower };
         PlanStep {
             title: format!("Upgrade the {role} {}", self.name(node)),
             text: sentences.join(" "),

@@ -272,3 +272,15 @@ fn joining_needs_a_ca_only_with_tls() {
         assert_eq!(script(&plan.steps[0]).contains("-leader-ca-cert"), needs_ca);
     }
 }
+
+#[test]
+fn a_non_voter_is_upgraded_and_joins_again_without_a_vote() {
+    let plan = written(|cluster, procedure| {
+        cluster.nodes.push(PlannedNode { is_non_voter: true, ..node("d") });
+        procedure.turns.insert(0, turn(TurnKind::Restart, false));
+    });
+    assert!(titles(&plan).contains("Upgrade the non-voter"), "{}", titles(&plan));
+    let all = scripts(&plan).concat();
+    assert!(all.contains("healthy 4") && all.contains(r#"[ "$voters" = "$(($1 - 1))" ]"#), "{all}");
+    assert_eq!(all.matches(" -non-voter ").count(), 1, "{all}");
+}

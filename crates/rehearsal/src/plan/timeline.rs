@@ -35,10 +35,10 @@ pub fn timeline(method: UpgradeMethod, scenario: &Scenario, is_a_move: bool) -> 
     // Kubernetes starts the next pod at once, and nginx has no health check to wait for.
     let has_haproxy =
         scenario.deployment.client_path.balancers.iter().any(|balancer| !balancer.kind.is_nginx());
-    let has_choice = has_haproxy && nodes >= 3 && method == UpgradeMethod::InPlace;
+    let has_choice = has_haproxy && scenario.voter_count() >= 3 && method == UpgradeMethod::InPlace;
     let balancer = Some(if has_choice { BalancerHandling::Cheapest } else { BalancerHandling::Ignore });
     let mut steps = Vec::new();
-    if nodes >= 3 && !is_a_move {
+    if scenario.voter_count() >= 3 && !is_a_move {
         steps.extend([step(Upgrade, Target::Follower), step(Downgrade, Target::Each)]);
     }
     steps.push(step(Upgrade, Target::Each));

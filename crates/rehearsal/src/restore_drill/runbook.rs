@@ -81,7 +81,11 @@ fn to_restore(cluster: &PlannedCluster, voters: usize) -> PlannedCluster {
     };
     let local_address = cluster.nodes.first().and_then(|node| node.local_address.clone());
     let count = if cluster.nodes.is_empty() { voters } else { cluster.nodes.len() };
-    let node = |number| PlannedNode { local_address: local_address.clone(), ..PlannedNode::unnamed(number) };
+    let node = |number: usize| PlannedNode {
+        local_address: local_address.clone(),
+        is_non_voter: cluster.nodes.get(number - 1).is_some_and(|node| node.is_non_voter),
+        ..PlannedNode::unnamed(number)
+    };
     PlannedCluster {
         platform: Some(Platform::Machines { unit }),
         nodes: (1..=count).map(node).collect(),

@@ -92,7 +92,11 @@ fn hide_names(UpgradePlan { cluster, procedure, .. }: &mut UpgradePlan, names: &
     cluster.admin_socket = cluster.admin_socket.as_ref().map(|_| "/SOCKET".into());
     for (number, node) in (1..).zip(&mut cluster.nodes) {
         names.path(node.name());
-        *node = PlannedNode { has_retry_join: node.has_retry_join, ..PlannedNode::unnamed(number) };
+        *node = PlannedNode {
+            has_retry_join: node.has_retry_join,
+            is_non_voter: node.is_non_voter,
+            ..PlannedNode::unnamed(number)
+        };
     }
 
     for rollback in &mut procedure.rollbacks {

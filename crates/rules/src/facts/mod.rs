@@ -31,6 +31,8 @@ pub struct Facts {
     /// Such as `1.21.4` or `1.17.3+ent`.
     pub version: Fact<String>,
     pub nodes: Fact<u8>,
+    /// How many of the nodes do not vote in Raft.
+    pub non_voters: Fact<u8>,
     /// The number of zones over which the nodes are spread evenly.
     pub zones: Fact<u8>,
     /// The type of the `storage` stanza.
@@ -102,6 +104,7 @@ impl Facts {
                 .or(if_of_product(other.version, other.product)),
             product,
             nodes: self.nodes.or(other.nodes),
+            non_voters: self.non_voters.or(other.non_voters),
             zones: self.zones.or(other.zones),
             storage: self.storage.or(other.storage),
             seal: self.seal.or(other.seal),
@@ -141,6 +144,22 @@ impl Facts {
         self.nodes.value().copied().unwrap_or(1)
     }
 
+    /// The first node always votes, and only Raft has non-voters.
+    pub fn non_voter_count(&self) -> u8 {
+        let count = self.non_voters.value().copied().filter(|_| self.storage_type() == "raft");
+        count.unwrap_or(0).min(self.node_count().saturating_sub(1))
+    }
+
+    /// The nodes that may lead.
+    pub fn voter_count(&self) -> u8 {
+        self.node_count() - self.non_voter_count()
+    }
+
+    /// Such as `3 nodes`, or `3 voters and 2 non-voters`.
+    pub fn describe_nodes(&self) -> String {
+        vaultquake_model::describe_nodes(self.node_count(), self.non_voter_count())
+    }
+
     /// Whether a standby without a leader may answer `sys/health` with 474, as it does since Vault 1.19.
     pub fn may_report_lost_leader(&self) -> bool {
         let version = self.version.value().and_then(|text| vaultquake_model::Version::parse(text));
@@ -149,8 +168,9 @@ impl Facts {
             && version.is_none_or(|version| version.series() >= (1, 19))
     }
 
+    /// Without non-voters, whose loss costs no quorum.
     pub fn nodes_in_largest_zone(&self) -> Option<u8> {
-        Some(self.node_count().div_ceil((*self.zones.value()?).max(1)))
+        Some(self.voter_count().div_ceil((*self.zones.value()?).max(1)))
     }
 
     pub fn keeps_data_on_nodes(&self) -> bool {

@@ -107,7 +107,10 @@ impl Facts {
         vec![
             self.row(FactName::Product, &self.product, |product| written(product.name(), &server)),
             self.row(FactName::Version, &self.version, |version| written(version, &server)),
-            self.row(FactName::Nodes, &self.nodes, plain),
+            self.row(FactName::Nodes, &self.nodes, |count| match self.non_voter_count() {
+                0 => plain(count),
+                _ => written(format!("{count} ({})", self.describe_nodes()), count.to_string()),
+            }),
             self.row(FactName::Zones, &self.zones, plain),
             self.row(FactName::Storage, &self.storage, plain),
             self.row(FactName::Seal, &self.seal, plain),

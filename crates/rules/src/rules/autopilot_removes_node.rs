@@ -23,7 +23,7 @@ fn check(context: &Context) -> Option<Finding> {
         "Autopilot removes a node that is away for more than {wait}, and it must then be wiped to join \
          again."
     );
-    if context.storage() == "raft" && membership.min_quorum? < context.nodes() {
+    if context.storage() == "raft" && membership.min_quorum? < context.voting_nodes() {
         Some(context.report_at(what, membership.autopilot.clone()).shown_by(Event::NodeAway))
     } else {
         None

@@ -16,13 +16,13 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Option<Finding> {
     let membership = &context.details.membership;
     let group = membership.group.as_ref()?;
-    if context.storage() != "raft" || context.nodes() < 3 {
+    if context.storage() != "raft" || context.voting_nodes() < 3 {
         return None;
     }
     let kept_voters = membership.min_quorum.unwrap_or(0);
     let cause = match membership.cleans_up_after {
         _ if membership.may_remove_voters => return None,
-        Some(_) if kept_voters / 2 >= context.nodes() - 1 => {
+        Some(_) if kept_voters / 2 >= context.voting_nodes() - 1 => {
             format!("`min_quorum` keeps {kept_voters} voters")
         }
         Some(_) if membership.cleans_up_between_replacements => return None,

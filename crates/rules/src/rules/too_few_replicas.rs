@@ -15,6 +15,7 @@ pub const RULE: Rule = Rule {
 fn check(context: &Context) -> Option<Finding> {
     context.unless_reported(&[Code::TooFewReplicas])?;
     let what = match context.voters()? {
+        1 if context.nodes() > 1 => "Only one server votes, so no other can take over.",
         1 => "There is one server, so no other can take over.",
         2 => "Two Raft voters need each other for a quorum, so the loss of either stops the cluster.",
         _ => return None,

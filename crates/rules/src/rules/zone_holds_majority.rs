@@ -13,11 +13,12 @@ pub const RULE: Rule = Rule {
 };
 
 fn check(context: &Context) -> Option<Finding> {
-    let nodes = context.nodes();
+    let nodes = context.voting_nodes();
+    let servers = if nodes < context.nodes() { "voters" } else { "servers" };
     let in_one_zone = context.nodes_in_largest_zone()?;
     let needed = if context.storage() == "raft" { nodes / 2 + 1 } else { 1 };
     let what = format!(
-        "One zone holds {in_one_zone} of the {nodes} servers, so the cluster stops while that zone is down."
+        "One zone holds {in_one_zone} of the {nodes} {servers}, so the cluster stops while that zone is down."
     );
     if nodes > needed && nodes - in_one_zone < needed {
         Some(context.report_at(what, context.location_of(FactName::Zones)).shown_by(Event::ZoneLost))

@@ -215,6 +215,10 @@ impl Record {
         self.members.iter().filter(|member| member.votes)
     }
 
+    pub fn non_voters(&self) -> impl Iterator<Item = &Member> {
+        self.members.iter().filter(|member| !member.votes)
+    }
+
     pub fn dead_voters(&self) -> impl Iterator<Item = &Member> {
         self.voters().filter(|voter| voter.is_alive == Some(false))
     }

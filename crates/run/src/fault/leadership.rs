@@ -27,7 +27,7 @@ pub(super) async fn is_leader(node: &Client) -> Result<bool, ClientError> {
 
 /// Returns when one of `wanted` leads.
 pub(super) async fn transfer(context: &FaultContext, wanted: &[NodeId]) -> Result<()> {
-    let nodes = context.view.running();
+    let nodes = context.view.running_voters();
     let mut attempts = 0;
     let mut last = Ok(());
     loop {

@@ -8,7 +8,7 @@ use futures_util::future::try_join_all;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Ability, DataDir, Node, Signal};
-use vaultquake_cluster::bootstrap::{join, joins_by_itself, unseal};
+use vaultquake_cluster::bootstrap::{Suffrage, join_as, joins_by_itself, unseal};
 use vaultquake_model::error::Result;
 use vaultquake_model::{NodeId, Role};
 
@@ -17,6 +17,7 @@ pub struct Lose;
 /// Two rounds of an election at the server's default timing, and some reserve. A restarted node waits longer
 /// before its first round.
 const LEADS_WITHIN: Duration = Duration::from_secs(90);
+const JOINS_WITHIN: Duration = Duration::from_secs(90);
 const REMOVED_WITHIN: Duration = Duration::from_secs(30);
 const ASK_EVERY: Duration = Duration::from_millis(100);
 
@@ -29,12 +30,12 @@ impl JointFault for Lose {
     }
 
     async fn inject(&self, context: &FaultContext, id: &str, nodes: &[NodeId]) -> Injected {
-        if nodes.len() >= context.cluster.nodes().len() {
-            let reason = "at least one node must survive";
+        let (left, voters) = voters_left(context, nodes);
+        if left == 0 {
+            let reason = "at least one node with a vote must survive";
             return Injected { hit: Vec::new(), applied: Err(reason.to_owned()) };
         }
-        let left = context.cluster.nodes().len() - nodes.len();
-        if context.cluster.hosts().is_some() && left <= context.cluster.nodes().len() / 2 {
+        if context.cluster.hosts().is_some() && left <= voters / 2 {
             let reason = "a recovery file cannot be written there, so a majority must survive";
             return Injected { hit: Vec::new(), applied: Err(reason.to_owned()) };
         }
@@ -46,7 +47,8 @@ impl JointFault for Lose {
         let all = context.cluster.nodes();
         let (lost, left): (Vec<&Node>, Vec<&Node>) = all.iter().partition(|node| nodes.contains(&node.id));
         let mut evidence = Vec::new();
-        if left.len() <= all.len() / 2 {
+        let (voters_left, voters) = voters_left(context, nodes);
+        if voters_left <= voters / 2 {
             evidence.push(recover(context, &left).await?);
         }
         let leader = leader_among(context, &left).await?;
@@ -71,6 +73,13 @@ impl JointFault for Lose {
         ));
         Ok(evidence.join("; "))
     }
+}
+
+/// The voters that are not `lost`, and all voters.
+fn voters_left(context: &FaultContext, lost: &[NodeId]) -> (usize, usize) {
+    let ids = context.cluster.nodes().iter().map(|node| &node.id);
+    let voters = ids.filter(|id| !context.cluster.non_voters().contains(id));
+    (voters.clone().filter(|id| !lost.contains(id)).count(), voters.count())
 }
 
 /// On a cluster of somebody else, a supervisor starts the empty node, and its configuration may say where to
@@ -123,7 +132,7 @@ async fn recover(context: &FaultContext, left: &[&Node]) -> Result<String, Fault
         context.cluster.signal(&node.id, Signal::Stop).await?;
     }
     for store in &stores {
-        store.write_recovery_file(&stores).map_err(|error| {
+        store.write_recovery_file_beside(context.cluster.non_voters(), &stores).map_err(|error| {
             FaultError::Failed(format!("cannot write {}: {error}", store.recovery_file().display()))
         })?;
     }
@@ -205,14 +214,18 @@ pub(super) async fn replace(
         )));
     }
     let ca_text = ca_text(context)?;
-    let (_, asked, voter) =
-        join(node, &leader.endpoint.url, ca_text.as_deref(), &context.keys(), operator).await?;
-    let joined_ms = (voter - asked).as_millis();
+    let suffrage = Suffrage::of(id, context.cluster.non_voters());
+    let keys = context.keys();
+    let (_, asked, joined) =
+        join_as(suffrage, node, &leader.endpoint.url, ca_text.as_deref(), &keys, operator, JOINS_WITHIN)
+            .await?;
+    let member = suffrage.name();
+    let joined_ms = (joined - asked).as_millis();
     let serves = context.serves_again(id).await?;
     let took_ms = began.elapsed().as_millis();
     Ok(format!(
-        "{id}: {started} with an empty store; a voter {joined_ms} ms after its request to join; {serves} \
-         ({took_ms} ms in total)"
+        "{id}: {started} with an empty store; a {member} {joined_ms} ms after its request to join; \
+         {serves} ({took_ms} ms in total)"
     ))
 }
 

@@ -16,9 +16,10 @@ pub enum TargetError {
     NoDeadNode,
 }
 
-/// The nodes to hit together. `Each` gives all of them, followers first and the leader last.
+/// The nodes to hit together. `Each` gives all of them, followers first and the leader last. Majorities,
+/// minorities and followers are those of the voters.
 pub fn resolve(target: &Target, view: &ClusterView, rng: &mut impl Rng) -> Result<Vec<NodeId>, TargetError> {
-    let ids = view.running();
+    let ids = view.running_voters();
     let leader = || view.leader().ok_or(TargetError::NoLeader);
     let without = |index: usize| ids.iter().filter(move |id| *id != view.id(index)).cloned();
     let leader_first = || leader().map(|leader| [view.id(leader).clone()].into_iter().chain(without(leader)));
@@ -33,9 +34,10 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut impl Rng) -> Resul
         }
         Target::Each => {
             let leader = leader()?;
-            without(leader).chain([view.id(leader).clone()]).collect()
+            let others = view.running().into_iter().filter(|id| id != view.id(leader));
+            others.chain([view.id(leader).clone()]).collect()
         }
-        Target::All => ids.clone(),
+        Target::All => view.running(),
         Target::Dead => {
             let gone = [Presence::Dead, Presence::Removed].map(|presence| view.those(presence, view.ids()));
             let gone: Vec<_> = gone.into_iter().flatten().cloned().collect();
@@ -66,8 +68,8 @@ pub fn resolve(target: &Target, view: &ClusterView, rng: &mut impl Rng) -> Resul
 fn several(targets: &[Target], view: &ClusterView, rng: &mut impl Rng) -> Result<Vec<NodeId>, TargetError> {
     // Asked only once, because another node may lead a moment later.
     let leader = view.leader().map(|index| view.id(index));
-    let mut followers: Vec<&NodeId> =
-        view.those(Presence::Running, view.ids()).filter(|id| Some(*id) != leader).collect();
+    let mut followers = view.running_voters();
+    followers.retain(|id| Some(id) != leader);
     let mut hit = Vec::new();
     for target in targets {
         hit.push(match target {
@@ -75,7 +77,7 @@ fn several(targets: &[Target], view: &ClusterView, rng: &mut impl Rng) -> Result
             Target::Node(id) => id.clone(),
             _ if leader.is_none() => return Err(TargetError::NoLeader),
             Target::Follower if followers.is_empty() => return Err(TargetError::TooFewFollowers),
-            Target::Follower => followers.swap_remove(rng.random_range(0..followers.len())).clone(),
+            Target::Follower => followers.swap_remove(rng.random_range(0..followers.len())),
             _ => leader.ok_or(TargetError::NoLeader)?.clone(),
         });
     }
@@ -132,6 +134,20 @@ mod tests {
         assert_eq!(names(&Target::Each, &view).unwrap(), ["n3", "n2"]);
         assert_eq!(names(&Target::from("follower+leader"), &view).unwrap(), ["n3", "n2"]);
         assert_eq!(names(&Target::Dead, &view).unwrap(), ["n1"]);
+    }
+
+    #[test]
+    fn non_voters_are_hit_only_by_name_or_with_all_others() {
+        let view = ClusterView::new(["n1", "n2", "n3", "n4", "n5"].map(NodeId::new).to_vec());
+        let view = view.with_non_voters(["n2", "n5"].map(NodeId::new).to_vec());
+        view.saw(0, Role::Active);
+        assert_eq!(names(&Target::Minority, &view).unwrap(), ["n1"]);
+        assert_eq!(names(&Target::Majority, &view).unwrap(), ["n1", "n3"]);
+        assert_eq!(names(&Target::Each, &view).unwrap(), ["n2", "n3", "n4", "n5", "n1"]);
+        assert_eq!(names(&Target::All, &view).unwrap().len(), 5);
+        assert_eq!(names(&Target::from("n5"), &view).unwrap(), ["n5"]);
+        let three = names(&Target::from("follower+follower+follower"), &view);
+        assert_eq!(three, Err(TargetError::TooFewFollowers));
     }
 
     #[test]

@@ -1,4 +1,7 @@
 //! `seal`: the API tells the node to discard its key. The node then serves nothing until it is unsealed.
+//!
+//! A standby of Vault refuses that, and is restarted instead. With auto-unseal its KMS then refuses to
+//! decrypt until the heal, as after a mistake in the key's policy.
 
 use super::per_node::NodeFault;
 use super::{Applied, FaultContext, FaultError, unless_refused};
@@ -31,8 +34,12 @@ impl NodeFault for Seal {
         let mut how = String::new();
         if response.errors().contains(STANDBYS_CANNOT) {
             // A standby of Vault loses its key only when its process ends.
+            let without_key = withhold_key(context, node).await?;
             let ended = context.cluster.signal(node, Signal::Stop).await?;
-            how = format!("{node} is a follower, which is sealed by a restart: {}; ", ended.evidence);
+            how = format!(
+                "{node} is a follower, which is sealed by a restart{without_key}: {}; ",
+                ended.evidence
+            );
             how += &format!("{}; ", context.start(node).await?);
         } else {
             unless_refused(response, node, "sys/seal")?;
@@ -47,6 +54,9 @@ impl NodeFault for Seal {
     }
 
     async fn heal(&self, context: &FaultContext, node: &NodeId) -> Result<String, FaultError> {
+        if let Some(kms) = &context.kms {
+            kms.let_unseal(node).await?;
+        }
         if let Some(healed) = context.heal_after_probe(node).await {
             return healed;
         }
@@ -57,6 +67,20 @@ impl NodeFault for Seal {
         let stopped = context.signal(node, Signal::Stop).await?;
         Ok(format!("{}; {}", stopped.evidence, context.start_and_unseal(node).await?))
     }
+}
+
+/// Keeps a node with auto-unseal from opening at its next start. Returns the words for the evidence.
+async fn withhold_key(context: &FaultContext, node: &NodeId) -> Result<&'static str, FaultError> {
+    if !context.keys().opens_itself() || !context.owns_nodes() {
+        return Ok("");
+    }
+    let Some(kms) = context.kms.as_deref().filter(|kms| kms.can_keep_sealed()) else {
+        return Err(FaultError::NotApplicable(format!(
+            "{node} is a follower that only a restart seals, and its seal would open it again; use `seal: leader`"
+        )));
+    };
+    kms.keep_sealed(node).await?;
+    Ok(" while its KMS refuses to decrypt")
 }
 
 #[cfg(test)]
@@ -83,5 +107,18 @@ mod tests {
         let expected = "n1 is a follower, which is sealed by a restart: Stop done; process 7 answers; n1 \
                         says sealed: true";
         assert!(applied.evidence.starts_with(expected), "{}", applied.evidence);
+    }
+
+    #[tokio::test]
+    async fn a_standby_whose_key_cannot_be_withheld_is_left_alone() {
+        let node = Scripted::start(|what, _| match what {
+            "PUT sys/seal" => Some((500, json!({ "errors": [STANDBYS_CANNOT] }))),
+            _ => Some((200, json!({ "sealed": false }))),
+        })
+        .await;
+        let (mut context, _folder) = context(&[&node], Some(Ok("process 7 answers".into())));
+        std::sync::Arc::get_mut(&mut context).unwrap().access = Default::default();
+        let refused = Seal.inject(&context, &NodeId::new("n1")).await.err().unwrap();
+        assert!(matches!(refused, FaultError::NotApplicable(reason) if reason.ends_with("`seal: leader`")));
     }
 }

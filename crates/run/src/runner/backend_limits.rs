@@ -11,6 +11,7 @@ pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: No
     disk_setup::refuse_unsupported(scenario, nodes)?;
     refuse_on_other_backends(scenario, nodes)?;
     refuse_sites(scenario, nodes)?;
+    membership::check_non_voters(scenario, server)?;
     membership::check_storage(scenario)
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use vaultquake_client::{Client, ClientError, wait_until};
 use vaultquake_cluster::backend::{Cluster, ClusterView, Presence};
 use vaultquake_cluster::bootstrap::wait_until_healthy;
-use vaultquake_model::{FaultKind, NodeId, Scenario};
+use vaultquake_model::{FaultKind, NodeId, Scenario, Server};
 
 const EVERY: Duration = Duration::from_millis(100);
 
@@ -32,6 +32,9 @@ pub fn refusal_if_attached(scenario: &Scenario) -> Option<String> {
                 .to_owned(),
         );
     }
+    if !scenario.non_voters().is_empty() {
+        return Some("an attached cluster keeps its own voters; remove `non_voters`".to_owned());
+    }
     if scenario.possible_steps().any(|step| step.to.is_some()) {
         return Some("`step-down` with `to` would pause other nodes of your cluster; remove `to`".to_owned());
     }
@@ -51,10 +54,27 @@ pub(super) fn check_storage(scenario: &Scenario) -> Result<(), RunError> {
     Err(RunError::Unsupported { backend: "process", what: format!("{what} needs Raft storage") })
 }
 
+pub(super) fn check_non_voters(scenario: &Scenario, server: &Server) -> Result<(), RunError> {
+    let what = if scenario.non_voters().is_empty() {
+        return Ok(());
+    } else if !scenario.storage().is_raft() {
+        "`non_voters` needs Raft storage".to_owned()
+    } else if server.lacks_non_voters() {
+        format!(
+            "{} {} lets no node join without a vote; use OpenBao 2.2 or newer, or Vault Enterprise",
+            server.product, server.version
+        )
+    } else {
+        return Ok(());
+    };
+    Err(RunError::Unsupported { backend: "process", what })
+}
+
 /// The view in which the nodes that join later are not there yet.
 pub(super) fn first_view(scenario: &Scenario, cluster: &dyn Cluster) -> ClusterView {
     let view = ClusterView::new(cluster.nodes().iter().map(|node| node.id.clone()).collect());
-    if !scenario.changes_members() {
+    let view = view.with_non_voters(cluster.non_voters().to_vec());
+    if !scenario.changes_members() && cluster.non_voters().is_empty() {
         return view;
     }
     let raft_id = |id: &NodeId| cluster.raft_peer(id).map_or_else(|| id.clone(), |peer| peer.node);
@@ -86,7 +106,7 @@ pub(super) enum DeadVoters {
     MustGo,
 }
 
-/// Waits until every node that should run is a healthy voter. `leader` is the active node.
+/// Waits until every node that should run is healthy, and votes if it should. `leader` is the active node.
 pub(super) async fn wait_until_whole(
     faults: &FaultContext,
     leader: &Client,
@@ -101,8 +121,12 @@ pub(super) async fn wait_until_whole(
     wait_until("every running node is a healthy voter", within, EVERY, || async {
         let state =
             operator.get("sys/storage/raft/autopilot/state").await.map_err(|error| error.to_string())?;
-        let running: Vec<_> = faults.view.those(Presence::Running, faults.view.raft_ids()).cloned().collect();
-        lacking(&state.body["data"], &running, dead).map_or(Ok(()), Err)
+        let view = &faults.view;
+        let is_non_voter = |id: &NodeId| view.non_voters().contains(&view.id_of_member(id.as_str()));
+        let (non_voters, voters): (Vec<_>, Vec<_>) =
+            view.those(Presence::Running, view.raft_ids()).cloned().partition(is_non_voter);
+        let state = &state.body["data"];
+        lacking(state, &voters, dead).or_else(|| lacking_non_voter(state, &non_voters)).map_or(Ok(()), Err)
     })
     .await
 }
@@ -120,6 +144,14 @@ fn lacking(state: &Value, running: &[NodeId], dead: DeadVoters) -> Option<String
             }
         }
     }
+}
+
+fn lacking_non_voter(state: &Value, non_voters: &[NodeId]) -> Option<String> {
+    let is_well = |id: &NodeId| {
+        let server = &state["servers"][id.as_str()];
+        server["healthy"] == true && server["status"] == "non-voter"
+    };
+    non_voters.iter().find(|id| !is_well(id)).map(|id| format!("{id} is no healthy non-voter"))
 }
 
 #[cfg(test)]
@@ -140,6 +172,15 @@ mod tests {
         assert_eq!(of(&["n1"], DeadVoters::MustGo).unwrap(), "a voter is dead");
         assert_eq!(of(&["n1", "n2"], DeadVoters::MayStay).unwrap(), "n2 is not");
         assert_eq!(of(&["n1", "n3"], DeadVoters::MayStay).unwrap(), "n3 is not");
+    }
+
+    #[test]
+    fn a_non_voter_must_be_healthy_and_stay_without_a_vote() {
+        let of = |healthy, status| {
+            let state = json!({ "servers": { "n4": { "healthy": healthy, "status": status } } });
+            lacking_non_voter(&state, &[NodeId::new("n4")]).is_some()
+        };
+        assert_eq!([of(true, "non-voter"), of(false, "non-voter"), of(true, "voter")], [false, true, true]);
     }
 
     #[test]

@@ -102,8 +102,14 @@ async fn set_up_and_run(
     check_client_path(scenario, &request.backend)?;
     let account = Account::default();
     account.note(scenario.deployment.twin.iter().flat_map(|twin| twin.differences.clone()));
-    let preparation =
-        Preparation { server: &request.server, scenario, folder, run_id: &run_id, account: &account };
+    let preparation = Preparation {
+        server: &request.server,
+        scenario,
+        folder,
+        run_id: &run_id,
+        account: &account,
+        seal: None,
+    };
     let prepared = Testbed::prepare_with(&request.backend, preparation).await;
     let mut testbed = prepared.inspect_err(|_| account.write_to(journal))?;
     // A run that measures the start of a cluster must not use a saved store. Nor can one whose seal has a new

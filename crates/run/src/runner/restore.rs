@@ -1,17 +1,23 @@
 //! Takes a snapshot under load, restores it into a new cluster and reads the data there. The new cluster has
 //! one node, or as many as the first one, as after its total loss.
+//!
+//! With auto-unseal it uses the KMS of the first cluster, and on hosts also the same files, because only the
+//! same seal opens the snapshot.
 
 use super::collect_evidence::NODE_AGREEMENT;
+use super::origin::Preparation;
 use super::replicas::Replicas;
 use super::run_context::Run;
 use super::run_error::setup_failed;
 use super::{BackendChoice, RunError, Testbed};
 use crate::fault::FaultContext;
 use crate::observe::{self, Listed, ReadSource};
+use crate::site::Account;
 use crate::snapshot;
+use futures_util::future::try_join_all;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
-use vaultquake_cluster::backend::{Credentials, Node};
+use vaultquake_cluster::backend::{Credentials, Node, Signal};
 use vaultquake_cluster::bootstrap::{Quiet, unseal, wait_for_redundancy};
 use vaultquake_cluster::machine::{FileLock, poll_for, random_run_id};
 use vaultquake_load::Keyspace;
@@ -73,9 +79,15 @@ impl Restoring<'_> {
         let _lock = FileLock::try_acquire(&folder.lock()).map_err(setup_failed)?;
         let run_id = random_run_id();
         let backend = request.backend.after_upgrades();
-        let testbed =
-            Testbed::prepare(&backend, &request.server, &self.scenario_for_restore(), &folder, &run_id)
-                .await?;
+        let preparation = Preparation {
+            server: &request.server,
+            scenario: &self.scenario_for_restore(),
+            folder: &folder,
+            run_id: &run_id,
+            account: &Account::default(),
+            seal: Some(&self.run.testbed.seal),
+        };
+        let testbed = Testbed::prepare_with(&backend, preparation).await?;
         let restored = stop.race(self.restore(&testbed, snapshot)).await;
         let restored = restored.unwrap_or_else(|| Err("the run was stopped".into()));
         testbed.tear_down().await?;
@@ -105,20 +117,32 @@ impl Restoring<'_> {
             seal.threshold = threshold;
         }
         scenario.server.performance_multiplier = Some(1);
-        scenario.deployment.hosts = Default::default();
+        if !self.access.opens_itself() {
+            scenario.deployment.hosts = Default::default();
+        }
+        // Nothing but the nodes is started.
+        scenario.deployment.client_path = Default::default();
         scenario.timeline.clear();
         scenario
     }
 
     async fn restore(&self, testbed: &Testbed, snapshot: Vec<u8>) -> Result<()> {
         // The steps of starting this cluster are not part of the run's setup.
-        let formed = testbed.form(&self.scenario_for_restore().blueprint.seal, &Quiet).await?;
+        let seal = &self.scenario_for_restore().blueprint.seal;
+        let formed = match testbed.origin.hosts() {
+            Some(hosts) => crate::site::form(hosts, testbed.cluster.as_ref(), seal, false, &Quiet).await?,
+            None => testbed.form(seal, &Quiet).await?,
+        };
         let node = &testbed.cluster.nodes()[0];
         let client = Client::new(&node.endpoint)?;
         let began = Instant::now();
         let operator = client.with_token(&formed.access.root_token);
         operator.post_bytes("sys/storage/raft/snapshot-force", snapshot).await?;
         self.wait_until_served(testbed, node).await?;
+        if self.access.opens_itself() && testbed.cluster.nodes().len() > 1 {
+            restart_together(testbed).await?;
+            self.wait_until_served(testbed, node).await?;
+        }
         self.wait_for_other_nodes(testbed).await?;
         let took_ms = began.elapsed().as_secs_f64() * 1e3;
         let load_client = LoadClient::new(&node.endpoint)?.waiting_for_quotas();
@@ -147,7 +171,7 @@ impl Restoring<'_> {
         let operator = Client::new(&nodes[0].endpoint)?.with_token(&self.access.root_token);
         match nodes.len() {
             1 => Ok(()),
-            many => wait_for_redundancy(&operator, many, SERVES_WITHIN).await,
+            _ => wait_for_redundancy(&operator, testbed.cluster.voters(), SERVES_WITHIN).await,
         }
     }
 
@@ -173,4 +197,13 @@ impl Restoring<'_> {
         })
         .await
     }
+}
+
+/// Nodes with auto-unseal do not seal themselves after a restore, so only a restart gives them the keys of
+/// the snapshot's Raft. One that restarted alone could not rejoin.
+async fn restart_together(testbed: &Testbed) -> Result<()> {
+    let cluster = &testbed.cluster;
+    try_join_all(cluster.nodes().iter().map(|node| cluster.signal(&node.id, Signal::Stop))).await?;
+    try_join_all(cluster.nodes().iter().map(|node| cluster.start(&node.id))).await?;
+    Ok(())
 }

@@ -15,7 +15,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::bootstrap::restore::{first_end, restore, serve_again};
-use vaultquake_cluster::bootstrap::{Quiet, join_within, wait_for_redundancy};
+use vaultquake_cluster::bootstrap::{Quiet, Suffrage, join_as, wait_for_redundancy};
 use vaultquake_cluster::server_log::{read_part, without_credentials};
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::{ProcedureEvent, Rollback, RollbackMethod, RollbackStep, UpgradeSide, bail};
@@ -151,7 +151,8 @@ impl Walk<'_> {
     async fn start_all(&self) -> Result<()> {
         let nodes = self.faults.running_nodes();
         try_join_all(nodes.iter().map(|node| self.start(node))).await?;
-        Ok(wait_for_redundancy(&operator(self.faults).await?, nodes.len(), self.faults.back_within).await?)
+        let voters = self.faults.view.running_voters().len();
+        Ok(wait_for_redundancy(&operator(self.faults).await?, voters, self.faults.back_within).await?)
     }
 
     async fn join_others(&self) -> Result<()> {
@@ -164,7 +165,8 @@ impl Walk<'_> {
         let leader = &cluster.nodes()[0].endpoint.url;
         for node in &cluster.founders()[1..] {
             cluster.start(&node.id).await?;
-            join_within(node, leader, ca.as_deref(), access, &operator, *back_within).await?;
+            let suffrage = Suffrage::of(&node.id, cluster.non_voters());
+            join_as(suffrage, node, leader, ca.as_deref(), access, &operator, *back_within).await?;
         }
         Ok(wait_for_redundancy(&operator, cluster.voters(), *back_within).await?)
     }

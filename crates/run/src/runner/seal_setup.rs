@@ -13,10 +13,11 @@ use vaultquake_cluster::services::SealKms;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Scenario, SealKind, Server};
 
+#[derive(Clone, Default)]
 pub struct SealSetup {
     /// The seal's part of every node's configuration; `None` where people unseal the nodes.
     pub stanza: Option<SealStanza>,
-    kms: Option<SealKms>,
+    pub kms: Option<Arc<SealKms>>,
 }
 
 impl SealSetup {
@@ -82,14 +83,14 @@ impl SealSetup {
     }
 
     fn with(kms: SealKms) -> Self {
-        Self { stanza: Some(kms.stanza()), kms: Some(kms) }
+        Self { stanza: Some(kms.stanza()), kms: Some(Arc::new(kms)) }
     }
 
     /// Makes the KMS available to the nodes, which reach this machine at `host`.
-    pub fn open_at(self, host: Ipv4Addr) -> Result<Option<Arc<SealKms>>, RunError> {
-        let Some(kms) = self.kms else { return Ok(None) };
-        kms.open_at(host).map_err(setup_failed)?;
-        Ok(Some(Arc::new(kms)))
+    pub fn open_at(&self, host: Ipv4Addr) -> Result<Option<Arc<SealKms>>, RunError> {
+        let Some(kms) = &self.kms else { return Ok(None) };
+        kms.open_for_cluster_at(host).map_err(setup_failed)?;
+        Ok(Some(kms.clone()))
     }
 }
 

@@ -4,6 +4,7 @@ use super::backend_choice::BackendChoice;
 use super::before_upgrade::BeforeUpgrade;
 use super::origin::{self, ClientSettings, Origin, Preparation, Prepared, RunDatabase, Startup};
 use super::run_error::setup_failed;
+use super::seal_setup::SealSetup;
 use super::{Progress, RunError, backend_limits};
 use crate::journalled_steps::JournalledSteps;
 use crate::site::Account;
@@ -31,6 +32,7 @@ pub struct Testbed {
     pub kms: Option<Arc<SealKms>>,
     /// Present when an audit device sends entries to a collector.
     pub collector: Option<Arc<Collector>>,
+    pub(super) seal: SealSetup,
     pub(super) origin: Arc<dyn Origin>,
     pub(super) account: Account,
     /// Set in a rehearsal, for the way back.
@@ -50,7 +52,8 @@ impl Testbed {
         run_id: &str,
     ) -> Result<Self, RunError> {
         let account = &Account::default();
-        Self::prepare_with(choice, Preparation { server, scenario, folder, run_id, account }).await
+        Self::prepare_with(choice, Preparation { server, scenario, folder, run_id, account, seal: None })
+            .await
     }
 
     pub(super) async fn prepare_with(
@@ -60,12 +63,13 @@ impl Testbed {
         let Preparation { server, scenario, run_id, account, .. } = preparation;
         backend_limits::refuse_unsupported(scenario, server, choice.nodes())?;
         backend_limits::refuse_next_plugins(scenario, choice)?;
-        let Prepared { cluster, origin, kms, collector } = origin::prepare(choice, preparation).await?;
+        let Prepared { cluster, origin, seal, collector } = origin::prepare(choice, preparation).await?;
         let has_data_of_others = origin.existing().is_some() || origin.snapshot_copy().is_some();
         Ok(Self {
             cluster,
             prefix: if has_data_of_others { bootstrap::prefix_of(run_id) } else { String::new() },
-            kms,
+            kms: seal.kms.clone(),
+            seal,
             collector,
             origin,
             account: account.clone(),

@@ -15,6 +15,9 @@ pub struct NodeConfig {
     pub parsed: Vec<Hcl>,
 }
 
+/// Without `VAULT_` or `BAO_`. It makes `retry_join` ask for no vote.
+pub const NON_VOTER_VARIABLE: &str = "RAFT_RETRY_JOIN_AS_NON_VOTER";
+
 pub struct Stanza<'c> {
     pub kind: String,
     pub body: &'c Hcl,
@@ -105,6 +108,11 @@ impl NodeConfig {
     pub fn joins(&self, key: &str) -> Vec<String> {
         let options = self.raft().into_iter().flat_map(|raft| raft.body.descendants());
         options.filter(|option| option.name() == key).filter_map(|option| option.value.text()).collect()
+    }
+
+    pub fn joins_without_vote(&self) -> bool {
+        self.variable(NON_VOTER_VARIABLE).is_some_and(|value| !matches!(&*value, "" | "false" | "0"))
+            || self.raft().is_some_and(|raft| raft.body.is_on("retry_join_as_non_voter"))
     }
 
     /// The hosts of its `retry_join`.

@@ -1,7 +1,7 @@
 //! Forms the cluster as its operators would: they initialise one node, and the others join by their own
 //! `retry_join`.
 
-use super::nodes::{HostedNodes, SiteNode, scheme};
+use super::nodes::{HostedNodes, scheme};
 use crate::log_errors::last_errors;
 use crate::snapshot_copy::Joins;
 use futures_util::future::try_join_all;
@@ -10,7 +10,9 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials};
-use vaultquake_cluster::bootstrap::{self, BootstrapError, Formed, Progress, QuickStart, unseal};
+use vaultquake_cluster::bootstrap::{
+    self, BootstrapError, Formed, Progress, QuickStart, Suffrage, describe_joins, unseal,
+};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{FileDifference, Seal, exit_reason};
 
@@ -43,7 +45,7 @@ pub async fn form(
     let formed = formed.map_err(|error| first_node_failed(hosted, cluster, error))?;
     let began = Instant::now();
     let joins = join_others(hosted, cluster, &formed.access, Duration::ZERO).await?;
-    progress.step(&format!("join {} nodes as voters", joins.len()), began.elapsed());
+    progress.step(&describe_joins(joins.len(), cluster.non_voters().len()), began.elapsed());
     Ok(Formed { joins, ready_at: Instant::now(), ..formed })
 }
 
@@ -52,7 +54,7 @@ pub fn first_node_failed(hosted: &HostedNodes, cluster: &dyn Cluster, error: Boo
     Forming { hosted, cluster, for_data: Duration::ZERO }.failed(0, "does not begin to serve", error)
 }
 
-/// Starts all nodes but the first, which must lead, and waits until they vote.
+/// Starts all nodes but the first, which must lead, and waits until they are members.
 pub async fn join_others(
     hosted: &HostedNodes,
     cluster: &dyn Cluster,
@@ -77,6 +79,10 @@ pub async fn join_others(
 impl Forming<'_> {
     fn client(&self, index: usize) -> Result<Client, BootstrapError> {
         Ok(Client::new(&self.cluster.nodes()[index].endpoint)?)
+    }
+
+    fn suffrage(&self, index: usize) -> Suffrage {
+        Suffrage::of(&self.cluster.nodes()[index].id, self.cluster.non_voters())
     }
 
     async fn initialise(
@@ -119,6 +125,9 @@ impl Forming<'_> {
             let at = std::net::SocketAddr::new(leader.process.host.address, port);
             let scheme = leader.config.api_listener().map_or("https", |listener| scheme(listener.body));
             let mut body = json!({ "leader_api_addr": format!("{scheme}://{at}") });
+            if self.suffrage(index) == Suffrage::NonVoter {
+                body["non_voter"] = true.into();
+            }
             if let Some((certificate, key)) = &self.hosted.client_certificate {
                 let ca = &self.hosted.site.ca.ca_file();
                 for (name, file) in
@@ -193,25 +202,33 @@ impl Forming<'_> {
         // The leader hears from a follower once the follower has looked for it, which this request makes it
         // do.
         futures_util::future::join_all(clients.iter().map(|client| client.get("sys/leader"))).await;
-        let Err(error) =
-            bootstrap::wait_for_redundancy(&operator, count, VOTERS_WITHIN + self.for_data).await
-        else {
-            return Ok(());
+        let within = VOTERS_WITHIN + self.for_data;
+        let are_listed = || async {
+            let state = operator.get("sys/storage/raft/autopilot/state").await?;
+            let listed = state.body["data"]["servers"].as_object().map_or(0, serde_json::Map::len);
+            if listed >= count { Ok(()) } else { Err(format!("autopilot lists {listed}")) }
         };
+        let whole = async {
+            wait_until("every node is a member", within, EVERY, are_listed).await?;
+            bootstrap::wait_for_redundancy(&operator, self.cluster.voters(), within).await
+        };
+        let Err(error) = whole.await else { return Ok(()) };
         let Ok(state) = operator.get("sys/storage/raft/autopilot/state").await else {
             return Err(self.failed(0, "stops leading when the others join", error));
         };
         let servers = state.body["data"]["servers"].as_object().cloned().unwrap_or_default();
-        let is_voter = |node: &SiteNode| {
-            let is_own = |name: String| node.process.host.names().contains(&name);
-            let mut voters = servers
-                .values()
-                .filter(|server| server["healthy"] == true && server["status"] != "non-voter");
-            voters.any(|server| {
+        let is_member = |index: usize| {
+            let is_own = |name: String| self.hosted.nodes[index].process.host.names().contains(&name);
+            let is_non_voter = self.suffrage(index) == Suffrage::NonVoter;
+            let mut alike = servers.values().filter(|server| {
+                server["healthy"] == true && (server["status"] == "non-voter") == is_non_voter
+            });
+            alike.any(|server| {
                 server["address"].as_str().and_then(super::config::host_name).is_some_and(is_own)
             })
         };
-        let node = self.hosted.nodes.iter().find(|node| !is_voter(node)).ok_or(error)?;
+        let index = (0..count).find(|index| !is_member(*index)).ok_or(error)?;
+        let node = &self.hosted.nodes[index];
         let members = servers.iter().map(|(id, server)| {
             let [address, status] = ["address", "status"].map(|key| server[key].as_str().unwrap_or_default());
             format!(
@@ -219,8 +236,13 @@ impl Forming<'_> {
                 if server["healthy"] == true { "" } else { ", unhealthy" }
             )
         });
-        let what = format!("the node {} does not become a healthy voter", node.process.host.name);
-        let cause = format!("Raft has the members {}", members.collect::<Vec<_>>().join(", "));
+        let member = self.suffrage(index).name();
+        let what = format!("the node {} does not become a healthy {member}", node.process.host.name);
+        let mut cause = format!("Raft has the members {}", members.collect::<Vec<_>>().join(", "));
+        if node.config.joins_without_vote() && self.suffrage(index) == Suffrage::Voter {
+            let id = &self.cluster.nodes()[index].id;
+            cause += &format!("; its files make it a non-voter, so add {id} to the scenario's `non_voters`");
+        }
         Err(self.hosted.site.account.fail(node.config.path(), &what, &cause))
     }
 

@@ -267,6 +267,17 @@ fn layout(
     let count = scenario.blueprint.nodes.into();
     let mut layout = Layout::new(&hosts.listed, count, files)?;
     layout.nodes.rotate_left(hosts.first % count);
+    for (number, NodeLayout { config, .. }) in (1..).zip(&mut layout.nodes) {
+        let is_non_voter = !scenario.votes(&vaultquake_model::NodeId(format!("n{number}")));
+        let has_retry_join = config.options().iter().any(|option| option.name() == "retry_join");
+        if is_non_voter && has_retry_join && !config.joins_without_vote() {
+            config.environment.insert(format!("VAULT_{}", super::config::NON_VOTER_VARIABLE), "true".into());
+            let done = "A variable made a node join without a vote, which its files do not ask for.";
+            let difference =
+                FileDifference::minor(done, "whether yours stays a non-voter when it joins again");
+            layout.assumptions.push(difference.in_file(config.path()));
+        }
+    }
     Ok(layout)
 }
 

@@ -3,7 +3,7 @@
 use super::config::{Stanza, host_name};
 use super::layout::{Layout, NodeLayout};
 use super::nodes::{scheme, store_path};
-use vaultquake_model::{PlannedNode, Scenario};
+use vaultquake_model::{NodeId, PlannedNode, Scenario};
 
 /// A name that the twin has made up becomes a placeholder, because a command with it could reach another
 /// machine.
@@ -19,6 +19,9 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>, services: &[St
     let has_files = hosts.first().is_some_and(|host| !host.config.is_empty());
     let layout = if has_files { Layout::new(hosts, count, |host| &host.config).ok() } else { None };
     let mut nodes: Vec<_> = (1..=count).map(PlannedNode::unnamed).collect();
+    for (number, node) in (1..).zip(&mut nodes) {
+        node.is_non_voter = !scenario.votes(&NodeId(format!("n{number}")));
+    }
     for (node, NodeLayout { names, config, .. }) in
         nodes.iter_mut().zip(layout.into_iter().flat_map(|it| it.nodes))
     {

@@ -32,6 +32,7 @@ pub(crate) fn fit_blueprint(
     }
     if let Some(voters) = cluster.voters {
         raw.nodes = None;
+        raw.non_voters.clear();
         blueprint.nodes = voters.all;
     }
     if let Some(devices) = &cluster.audit {
@@ -46,7 +47,12 @@ pub(crate) fn fit_blueprint(
     };
     // Its name is that of a stand-in, so any seal that opens itself will do.
     if let Some(named) = raw.seal.take().filter(|named| (named.value != "shamir") != seal.opens_itself()) {
-        let of_cluster = if seal.opens_itself() { "unseals itself" } else { "is unsealed with key shares" };
+        let name = cluster.config.as_ref().map_or(seal.name(), |config| config.name_of_seal(seal));
+        let of_cluster = if seal.opens_itself() {
+            &format!("has the seal `{name}`")
+        } else {
+            "is unsealed with key shares"
+        };
         checker.error(
             &named,
             format!("it is about the seal `{}`, and the cluster {of_cluster}", named.value),
@@ -86,6 +92,9 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
     if cluster.config.is_some() {
         deployment.hosts.listed.clone_from(&cluster.hosts);
     }
+    if cluster.voters.is_some() {
+        deployment.membership.non_voters.clone_from(&cluster.non_voters);
+    }
     let Some(twin) = &cluster.twin else { return Ok(()) };
     deployment.twin = Some(twin.clone());
     deployment.hosts.first = 0;
@@ -116,6 +125,9 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
             "it is about a failover, and the cluster has one node; if it has more, state `nodes` in vaultquake.yaml"
         );
     }
+    if is_a_failover(scenario) && scenario.voter_count() == 1 {
+        bail!("it is about a failover, and the cluster has one voter, from which no non-voter can take over");
+    }
     if let Some(balancer) = &cluster.balancer {
         route::send_load_through(balancer, scenario, is_built_in);
     }
@@ -144,8 +156,8 @@ fn lose_the_leaders_site(scenario: &mut Scenario) {
     }
 }
 
-/// Vault seals a follower only by a restart, after which one with auto-unseal opens again. Such a draw would
-/// have no verdict.
+/// A follower of Vault with auto-unseal stays sealed only while the KMS refuses to decrypt. That would also
+/// keep the nodes of other drawn faults from coming back.
 fn draw_no_seal(scenario: &mut Scenario) {
     let Some(random) = &mut scenario.random else { return };
     let Some(index) = random.faults.iter().position(|(kind, _)| *kind == FaultKind::Seal) else { return };

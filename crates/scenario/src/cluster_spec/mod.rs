@@ -11,8 +11,8 @@ pub(crate) use fit::{fit_blueprint, fit_scenario};
 
 use std::path::PathBuf;
 use vaultquake_model::{
-    AuditDevice, Autopilot, BalancerKind, Bound, Comparison, Fill, NodeHost, Objective, ServerConfig, Span,
-    StatedSites, TrafficSource, TwinSettings, Unit,
+    AuditDevice, Autopilot, BalancerKind, Bound, Comparison, Fill, NodeHost, NodeId, Objective, ServerConfig,
+    Span, StatedSites, TrafficSource, TwinSettings, Unit,
 };
 
 /// A part that is absent is left to the scenario.
@@ -25,6 +25,8 @@ pub struct ClusterSpec {
     /// The file with the engines, policies and objectives.
     pub blueprint: Option<PathBuf>,
     pub voters: Option<Voters>,
+    /// Those of the nodes that do not vote. They count only together with `voters`.
+    pub non_voters: Vec<NodeId>,
     /// The options of the first node. They decide the storage, the seal and TLS.
     pub config: Option<ServerConfig>,
     /// The files of each node, those of dead voters last.
@@ -66,6 +68,7 @@ impl ClusterSpec {
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Voters {
+    /// With the non-voters.
     pub all: u8,
     pub dead: u8,
 }

@@ -121,6 +121,7 @@ fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
 /// Sets the keys of the cluster that the command line can change.
 pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
     file.set("nodes", json!(scenario.replaced.nodes.and(Some(scenario.blueprint.nodes))).into());
+    file.set("non_voters", scenario.non_voters().iter().map(|node| Node::from(json!(node))).collect());
     let objectives =
         scenario.blueprint.objectives.iter().filter(|it| scenario.replaced.objectives.contains_key(&it.id));
     let objectives = objectives.map(|Objective { id, target, source, words: quotation }| {

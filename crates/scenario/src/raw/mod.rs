@@ -59,6 +59,11 @@ pub(super) struct RawScenario {
     #[serde(default)]
     #[schemars(with = "Option<SitesText>")]
     pub sites: Option<Spanned<serde_json::Value>>,
+    /// Those of the nodes that join without a vote, such as `[n4, n5]`. They count for no quorum and never
+    /// lead, so `follower`, `minority` and `majority` mean voters. Needs OpenBao 2.2 or newer, or Vault
+    /// Enterprise.
+    #[serde(default)]
+    pub non_voters: Vec<Text>,
     /// Your own objectives. They replace those of the blueprint with the same id; reports show both.
     #[schemars(length(min = 1))]
     pub objectives: Option<Spanned<Vec<RawObjective>>>,

@@ -63,8 +63,8 @@ fn a_seal_gets_a_stand_in_only_where_a_server_would_read_it() {
     assert_eq!(kind("seal \"awskms\" { disabled = \"true\" }"), SealKind::Shamir);
     assert_eq!(kind("telemetry { seal \"awskms\" { } }"), SealKind::Shamir);
     let refused =
-        scenario("recovery/total-loss", &[RAFT, LISTENER, "seal \"gcpckms\" { }"]).unwrap_err().to_string();
-    assert!(refused.contains("cannot be judged with a transit seal"), "{refused}");
+        scenario("keys/rekey-under-load", &[RAFT, LISTENER, "seal \"gcpckms\" { }"]).unwrap_err().to_string();
+    assert!(refused.contains("your gcpckms seal has no unseal key shares"), "{refused}");
 }
 
 #[test]

@@ -20,6 +20,7 @@ pub(crate) mod load;
 pub(crate) mod maintenance;
 pub(crate) mod members;
 pub(crate) mod mount;
+pub(crate) mod non_voters;
 pub(crate) mod objective;
 pub(crate) mod overrides;
 pub(crate) mod program;

@@ -5,7 +5,8 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use crate::yaml::Text;
 use vaultquake_model::{
-    Blueprint, Deviation, FaultKind, InvariantId, Scenario, SealKind, Workload, is_invalidated_by_restore,
+    Blueprint, Deviation, FaultKind, InvariantId, Scenario, SealKind, ServerConfig, Workload,
+    is_invalidated_by_restore,
 };
 
 /// The name of the seal in the documents. Blueprints test it with a Shamir seal.
@@ -49,14 +50,20 @@ pub(crate) fn describe(kind: SealKind) -> &'static str {
     }
 }
 
-/// Reports steps and expectations that do not work with the seal.
-pub(crate) fn fits(checker: &mut ErrorCollector, kind: Option<SealKind>, file: &RawScenario) {
-    let Some(kind) = kind else { return };
+/// Reports steps that do not work with the seal. `kind` may stand in for that of `config`.
+pub(crate) fn fits(
+    checker: &mut ErrorCollector,
+    kind: SealKind,
+    config: Option<&ServerConfig>,
+    file: &RawScenario,
+) {
+    let name = config.map_or(kind.name(), |config| config.name_of_seal(kind));
+    let seal = if name == kind.name() { format!("a {name} seal") } else { format!("your {name} seal") };
     for raw in file.steps() {
         let raw = &raw.value;
         if !kind.has_a_kms() {
             for aim in raw.aims_at("kms") {
-                let message = format!("`kms` needs a KMS, which a {} seal does not use", kind.name());
+                let message = format!("`kms` needs a KMS, which {seal} does not use");
                 let help = "let another server keep the key: add `seal: transit` next to `blueprint`";
                 checker.error(aim, message, help);
             }
@@ -65,29 +72,15 @@ pub(crate) fn fits(checker: &mut ErrorCollector, kind: Option<SealKind>, file: &
             && let Some(aim) = raw.aim(FaultKind::Rekey)
         {
             let help = "the recovery keys of such a cluster unseal nothing; use a Shamir seal";
-            checker.error(aim, format!("a {} seal has no unseal key shares to replace", kind.name()), help);
+            checker.error(aim, format!("{seal} has no unseal key shares to replace"), help);
         }
-        let Some(sealed) = raw.aim(FaultKind::Seal) else { continue };
-        if sealed.value.is("kms") {
-            if kind == SealKind::AwsKms {
-                let help = "stop it with `kill: kms`, or suspend it with `pause: kms`";
-                let message = "only the server that keeps the key of a transit seal can be sealed";
-                checker.error(sealed, message, help);
-            }
-        } else if kind.opens_itself() {
-            let help = "a node that was sealed through its API unseals itself only after a restart; use \
-                        `restart: leader`";
-            let message = format!("a node with a {} seal cannot be unsealed by hand", kind.name());
+        if kind == SealKind::AwsKms
+            && let Some(sealed) = raw.aim(FaultKind::Seal).filter(|sealed| sealed.value.is("kms"))
+        {
+            let help = "stop it with `kill: kms`, or suspend it with `pause: kms`";
+            let message = "only the server that keeps the key of a transit seal can be sealed";
             checker.error(sealed, message, help);
         }
-    }
-    let restored =
-        file.expect.value.named.iter().find(|text| text.value == InvariantId::SnapshotEqual.name());
-    if kind.opens_itself()
-        && let Some(text) = restored
-    {
-        let help = "the snapshot is restored into a cluster with another key; use a Shamir seal";
-        checker.error(text, format!("`snapshot-equal` cannot be judged with a {} seal", kind.name()), help);
     }
 }
 

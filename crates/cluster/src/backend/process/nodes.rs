@@ -57,6 +57,7 @@ pub type StartGuard = Box<dyn Fn(&NodeId) -> Result<(), String> + Send + Sync>;
 pub struct ProcessCluster {
     nodes: Vec<Node>,
     spare_nodes: usize,
+    non_voters: Vec<NodeId>,
     pipes_logs: bool,
     slots: Arc<Vec<Slot>>,
     links: Option<NodeLinks>,
@@ -125,6 +126,7 @@ impl ProcessCluster {
         let pids = Arc::new(move || ids.iter().zip(held.iter()).filter_map(running).collect());
         let links = NodeLinks::start(fronts, &own_ports, pids)?;
         let spare_nodes = options.deployment.membership.spare_nodes;
+        let non_voters = options.deployment.membership.non_voters_among(options.blueprint.nodes);
         let pipes_logs = options.deployment.stretched_to.is_some();
         let plugins =
             options.tuning.plugins.clone().zip(options.deployment.next_plugins.clone()).map(Into::into);
@@ -132,6 +134,7 @@ impl ProcessCluster {
         Ok(Self {
             nodes,
             spare_nodes,
+            non_voters,
             pipes_logs,
             slots,
             links,
@@ -258,7 +261,11 @@ impl Cluster for ProcessCluster {
     }
 
     fn voters(&self) -> usize {
-        self.nodes.len() - self.spare_nodes
+        self.nodes.len() - self.spare_nodes - self.non_voters.len()
+    }
+
+    fn non_voters(&self) -> &[NodeId] {
+        &self.non_voters
     }
 
     fn lacks(&self, ability: Ability) -> Option<String> {

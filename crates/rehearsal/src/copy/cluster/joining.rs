@@ -7,7 +7,9 @@ use std::time::Instant;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::restore::OPENS_WITHIN;
-use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress, join_within, wait_for_redundancy};
+use vaultquake_cluster::bootstrap::{
+    BootstrapError, Formed, Progress, Suffrage, join_as, wait_for_redundancy,
+};
 use vaultquake_run::snapshot_copy::{Joining, Joins};
 
 impl CopiedCluster {
@@ -27,7 +29,8 @@ impl CopiedCluster {
             Joining::ByApi { ca_file } => self.join_by_api(cluster, operator, ca_file).await?,
             Joining::ByOwnFiles(joins) => self.with_kms(joins).await?,
         };
-        progress.step(&format!("join {} empty nodes as voters", joins.len()), began.elapsed());
+        let role = if cluster.non_voters().is_empty() { "voters" } else { "voters and non-voters" };
+        progress.step(&format!("join {} empty nodes as {role}", joins.len()), began.elapsed());
         Ok(Formed { access: self.access(), joins, ready_at: Instant::now(), reused_state: true })
     }
 
@@ -45,7 +48,8 @@ impl CopiedCluster {
         })?;
         for node in &cluster.founders()[1..] {
             cluster.start(&node.id).await?;
-            let join = join_within(node, leader, ca_text.as_deref(), &access, operator, OPENS_WITHIN);
+            let suffrage = Suffrage::of(&node.id, cluster.non_voters());
+            let join = join_as(suffrage, node, leader, ca_text.as_deref(), &access, operator, OPENS_WITHIN);
             joins.push(self.with_kms(join).await?);
         }
         wait_for_redundancy(operator, cluster.voters(), OPENS_WITHIN).await?;

@@ -26,7 +26,12 @@ pub(super) async fn prepare(
         return Err(RunError::Unsupported { backend: "attach", what });
     }
     let attached = Attached::prepare(file, exe, upgrade_to, scenario, folder).await?;
-    Ok(Prepared { cluster: attached.cluster.clone(), origin: Arc::new(attached), kms: None, collector: None })
+    Ok(Prepared {
+        cluster: attached.cluster.clone(),
+        origin: Arc::new(attached),
+        seal: Default::default(),
+        collector: None,
+    })
 }
 
 fn refusal(scenario: &Scenario) -> Option<String> {

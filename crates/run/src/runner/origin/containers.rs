@@ -4,7 +4,6 @@ use super::preparation::{absolute, open_collector, reserve_collector};
 use super::{Origin, Preparation, Prepared, RunDatabase, Startup};
 use crate::runner::distances::link_needs;
 use crate::runner::run_error::{RunError, setup_failed};
-use crate::runner::seal_setup::SealSetup;
 use async_trait::async_trait;
 use std::path::Path;
 use std::sync::Arc;
@@ -30,9 +29,8 @@ pub(super) async fn prepare(
     images: Images<'_>,
     preparation: Preparation<'_>,
 ) -> Result<Prepared, RunError> {
-    let Preparation { server, scenario, folder, run_id, .. } = preparation;
-    let seal_kind = scenario.blueprint.seal.kind;
-    let seal = SealSetup::start(seal_kind, "docker", server, images.local_binary, &folder.private()).await?;
+    let Preparation { scenario, folder, run_id, .. } = preparation;
+    let seal = preparation.start_seal("docker", images.local_binary).await?;
     let collector = reserve_collector(&scenario.blueprint)?;
     let folders = preparation.folders()?;
     let tuning = preparation.tuning();
@@ -47,12 +45,12 @@ pub(super) async fn prepare(
     let cluster = backend.prepare(&setup, plan).await.map_err(setup_failed)?;
 
     let host = cluster.gateway();
-    let opened = seal.open_at(host).and_then(|kms| Ok((kms, open_collector(collector, host)?)));
+    let opened = seal.open_at(host).and_then(|_| open_collector(collector, host));
     if opened.is_err() {
         let _ = cluster.tear_down().await;
     }
-    let (kms, collector) = opened?;
-    Ok(Prepared { origin: Arc::new(Containers(cluster.clone())), cluster, kms, collector })
+    let collector = opened?;
+    Ok(Prepared { origin: Arc::new(Containers(cluster.clone())), cluster, seal, collector })
 }
 
 #[async_trait(?Send)]

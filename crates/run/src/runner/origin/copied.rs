@@ -34,7 +34,7 @@ pub(super) async fn prepare(
     programs: Programs<'_>,
     preparation: Preparation<'_>,
 ) -> Result<Prepared, RunError> {
-    let PreparedProcesses { cluster, processes, kms, collector } =
+    let PreparedProcesses { cluster, processes, seal, collector } =
         prepare_nodes(programs, Some(copy), preparation).await?;
     let origin = Copied {
         processes,
@@ -43,7 +43,7 @@ pub(super) async fn prepare(
         server: preparation.server.clone(),
         seed_folder: preparation.folders()?.private.join("seed"),
     };
-    Ok(Prepared { cluster, origin: Arc::new(origin), kms, collector })
+    Ok(Prepared { cluster, origin: Arc::new(origin), seal, collector })
 }
 
 impl Copied {

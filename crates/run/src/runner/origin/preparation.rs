@@ -6,11 +6,11 @@ use crate::runner::run_error::{RunError, setup_failed};
 use crate::runner::seal_setup::SealSetup;
 use crate::site::Account;
 use std::net::Ipv4Addr;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::launch::NodeSetup;
-use vaultquake_cluster::services::{Collector, SealKms};
+use vaultquake_cluster::services::Collector;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Blueprint, Scenario, Server, ServerTuning};
 
@@ -21,13 +21,15 @@ pub struct Preparation<'p> {
     pub folder: &'p RunFolder,
     pub run_id: &'p str,
     pub account: &'p Account,
+    /// That of the cluster whose snapshot this one will get. Without it, a new seal is set up.
+    pub seal: Option<&'p SealSetup>,
 }
 
 /// A cluster whose folders and configurations exist, with the services that its nodes need.
 pub struct Prepared {
     pub cluster: Arc<dyn Cluster>,
     pub origin: Arc<dyn Origin>,
-    pub kms: Option<Arc<SealKms>>,
+    pub seal: SealSetup,
     pub collector: Option<Arc<Collector>>,
 }
 
@@ -40,6 +42,19 @@ pub struct Folders {
 impl<'p> Preparation<'p> {
     pub fn tuning(&self) -> ServerTuning {
         ServerTuning { audit_by_api: self.server.is_vault(), ..self.scenario.server.clone() }
+    }
+
+    /// `binary` is the server's program on this machine.
+    pub(super) async fn start_seal(
+        &self,
+        backend: &'static str,
+        binary: Option<&Path>,
+    ) -> Result<SealSetup, RunError> {
+        let kind = self.scenario.blueprint.seal.kind;
+        match self.seal {
+            Some(seal) => Ok(seal.clone()),
+            None => SealSetup::start(kind, backend, self.server, binary, &self.folder.private()).await,
+        }
     }
 
     pub fn folders(&self) -> Result<Folders, RunError> {

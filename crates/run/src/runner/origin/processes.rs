@@ -17,7 +17,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, Credentials, LinkNeeds};
 use vaultquake_cluster::launch;
 use vaultquake_cluster::machine::ports::ReservedPort;
-use vaultquake_cluster::services::{Collector, SealKms, StorageServer};
+use vaultquake_cluster::services::{Collector, StorageServer};
 use vaultquake_model::FaultKind;
 
 #[derive(Clone, Copy)]
@@ -37,7 +37,7 @@ pub(super) struct Processes {
 pub(super) struct PreparedProcesses {
     pub cluster: Arc<dyn Cluster>,
     pub processes: Processes,
-    pub kms: Option<Arc<SealKms>>,
+    pub seal: SealSetup,
     pub collector: Option<Arc<Collector>>,
 }
 
@@ -45,9 +45,9 @@ pub(super) async fn prepare(
     programs: Programs<'_>,
     preparation: Preparation<'_>,
 ) -> Result<Prepared, RunError> {
-    let PreparedProcesses { cluster, processes, kms, collector } =
+    let PreparedProcesses { cluster, processes, seal, collector } =
         prepare_nodes(programs, None, preparation).await?;
-    Ok(Prepared { cluster, origin: Arc::new(processes), kms, collector })
+    Ok(Prepared { cluster, origin: Arc::new(processes), seal, collector })
 }
 
 /// With `copy`, the nodes are configured to take its snapshot.
@@ -56,9 +56,8 @@ pub(super) async fn prepare_nodes(
     copy: Option<&Arc<dyn SnapshotCopy>>,
     preparation: Preparation<'_>,
 ) -> Result<PreparedProcesses, RunError> {
-    let Preparation { server, scenario, folder, account, .. } = preparation;
-    let seal_kind = scenario.blueprint.seal.kind;
-    let seal = SealSetup::start(seal_kind, "process", server, Some(binary), &folder.private()).await?;
+    let Preparation { server, scenario, account, .. } = preparation;
+    let seal = preparation.start_seal("process", Some(binary)).await?;
     let collector = reserve_collector(&scenario.blueprint)?;
     let folders = preparation.folders()?;
     let private = &folders.private;
@@ -84,13 +83,12 @@ pub(super) async fn prepare_nodes(
         cluster = cluster.migrating_to(seals).map_err(setup_failed)?;
     }
 
-    let stanza = seal.stanza.clone();
     let kms = seal.open_at(Ipv4Addr::LOCALHOST)?;
     let mut processes = Processes { hosts: None, other_cluster: None, _ports: ports };
     if scenario.has_fault(FaultKind::ForceRestore) {
         let other = match copy {
             Some(copy) => other_cluster::of_copy(copy.as_ref(), &scenario.blueprint)?,
-            None => other_cluster::start_another(binary, stanza.as_ref(), scenario, private).await?,
+            None => other_cluster::start_another(binary, seal.stanza.as_ref(), scenario, private).await?,
         };
         processes.other_cluster = Some(Arc::new(other));
     }
@@ -110,7 +108,7 @@ pub(super) async fn prepare_nodes(
         let placed = host_setup::place(&mut cluster, scenario, server, services, private, account).await;
         processes.hosts = Some(Arc::new(placed.map_err(setup_failed)?));
     }
-    Ok(PreparedProcesses { cluster: Arc::new(cluster), processes, kms, collector })
+    Ok(PreparedProcesses { cluster: Arc::new(cluster), processes, seal, collector })
 }
 
 impl Processes {

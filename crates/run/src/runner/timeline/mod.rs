@@ -421,7 +421,9 @@ impl Timeline {
         }
         // A node that is cut off does not take part in the cluster, although its process runs.
         let hit: Vec<NodeId> = match &step.link {
-            Some(link) => link.unavailable_nodes(&view.running(), nodes).into_iter().collect(),
+            Some(link) => {
+                link.unavailable_nodes_beside(view.non_voters(), &view.running(), nodes).into_iter().collect()
+            }
             None => nodes.to_vec(),
         };
         if !hit.iter().any(|node| Some(node) == leader) {
