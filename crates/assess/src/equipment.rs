@@ -18,8 +18,10 @@ pub fn server_candidates(options: &AssessOptions, facts: &Facts) -> Vec<String> 
     }
     let mut candidates = Vec::new();
     if let Some(&product) = facts.product.value() {
-        let stated = facts.version.value().and_then(|version| Release::new(product, version));
-        candidates.extend(stated.map(|release| release.spec()));
+        if let Some(version) = facts.version.value() {
+            let releases = [Release::newest_patch(product, version), Release::new(product, version)];
+            candidates.extend(releases.into_iter().flatten().map(|release| release.spec()));
+        }
         candidates.extend([product.to_string(), Release::newest(product).spec()]);
     }
     candidates.push(DEFAULT_SERVER.to_owned());

@@ -26,6 +26,12 @@ pub fn not_tested(variant: &Variant, not_run: &[NotRun], server: &Server, has_re
     let other_version = facts.version.known().filter(|version| !crate::equipment::runs(version, server));
     let mut parts: Vec<_> =
         other_version.map(|version| format!("your version {version}")).into_iter().collect();
+    if other_version.is_none()
+        && facts.is_enterprise()
+        && vaultquake_model::enterprise_edition(&server.version).is_none()
+    {
+        parts.push("your edition, Vault Enterprise".to_owned());
+    }
     parts.extend(deployment.server.config.untested_storage.as_ref().map(|storage| format!("your {storage}")));
     let is_left_out = |event| deployment.promises.events_per_month.get(event) == Some(&0.0);
     let missed: Vec<_> =

@@ -45,6 +45,7 @@ macro_rules! with_codes {
                 SingleAuditDevice "single-audit-device" single_audit_device,
                 AuditCanBlock "audit-can-block" audit_can_block,
                 Refused "refused" refused,
+                ReadTwice "read-twice" read_twice,
             }
             /// Found in the objects of Kubernetes, by `kube check` and by `assess`.
             DEPLOYMENT {
@@ -104,6 +105,7 @@ macro_rules! with_codes {
                 CertificateNotReloaded "certificate-not-reloaded" certificate_not_reloaded,
                 AuditNotRotated "audit-not-rotated" audit_not_rotated,
                 ImageNeedsCapability "image-needs-capability" image_needs_capability,
+                ZoneHoldsMajority "zone-holds-majority" zone_holds_majority,
             }
             /// Found only by `assess`.
             ASSESSMENT {
@@ -128,12 +130,12 @@ macro_rules! with_codes {
                 LeasesGrow "leases-grow" leases_grow,
                 EntitiesGrow "entities-grow" entities_grow,
                 EndsSoon "ends-soon" ends_soon,
+                VolumeNotWritable "volume-not-writable" volume_not_writable,
                 SealsDiffer "seals-differ" seals_differ,
                 NodesDiffer "nodes-differ" nodes_differ,
                 SingleInjector "single-injector" single_injector,
                 EvenVoters "even-voters" even_voters,
                 SingleRetryJoin "single-retry-join" single_retry_join,
-                ZoneHoldsMajority "zone-holds-majority" zone_holds_majority,
                 BalancerWithoutCheck "balancer-without-check" balancer_without_check,
                 BalancerChecksOnlyTcp "balancer-checks-only-tcp" balancer_checks_only_tcp,
                 BalancerPassesSealed "balancer-passes-sealed" balancer_passes_sealed,

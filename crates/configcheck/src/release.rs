@@ -7,6 +7,21 @@ use vaultquake_model::{Product, Version, enterprise_edition};
 const VAULT_TRIED: [Version; 3] =
     [Version::new([1, 19, 0]), Version::new([1, 21, 4]), Version::new([2, 0, 1])];
 const OPENBAO_TRIED: [Version; 2] = [Version::new([2, 6, 2]), Version::new([2, 7, 2])];
+/// The newest patch release that is known of each series. Vault Enterprise has these, and later ones.
+const VAULT_PATCHES: [[u64; 3]; 10] = [
+    [1, 13, 13],
+    [1, 14, 10],
+    [1, 15, 6],
+    [1, 16, 3],
+    [1, 17, 6],
+    [1, 18, 5],
+    [1, 19, 5],
+    [1, 20, 4],
+    [1, 21, 4],
+    [2, 0, 4],
+];
+const OPENBAO_PATCHES: [[u64; 3]; 8] =
+    [[2, 0, 2], [2, 1, 1], [2, 2, 2], [2, 3, 2], [2, 4, 4], [2, 5, 5], [2, 6, 2], [2, 7, 2]];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Release {
@@ -16,14 +31,30 @@ pub struct Release {
 }
 
 impl Release {
-    /// `None` if the version does not begin with two numbers. `1.21` is the newest release of that series
-    /// that was tried.
+    /// `None` if the version does not begin with two numbers. A series such as `1.21` is the release of it on
+    /// which the rules were tried, or else its newest patch.
     pub fn new(product: Product, written: &str) -> Option<Self> {
         let version = Version::parse(written)?;
         let of_series =
             tried(product).iter().find(|tried| version.is_series() && tried.series() == version.series());
-        let version = of_series.copied().unwrap_or(Version::new(version.numbers));
+        let release = Self::newest_patch(product, written)?;
+        Some(Self { version: of_series.copied().unwrap_or(release.version), ..release })
+    }
+
+    /// The release that an image or a package with this version has. A series such as `1.17` moves with each
+    /// patch release, so it is the newest one that is known.
+    pub fn newest_patch(product: Product, written: &str) -> Option<Self> {
+        let version = Version::parse(written)?;
+        let patches: &[_] = if product == Product::Vault { &VAULT_PATCHES } else { &OPENBAO_PATCHES };
+        let mut known = patches.iter().copied().map(Version::new);
+        let newest = known.find(|patch| version.is_series() && patch.series() == version.series());
+        let version = newest.unwrap_or(Version::new(version.numbers));
         Some(Self { product, version, is_enterprise: enterprise_edition(written).is_some() })
+    }
+
+    /// The same release of Vault Enterprise, if something other than its version names that edition.
+    pub fn or_enterprise(self, is_enterprise: bool) -> Self {
+        Self { is_enterprise: self.is_enterprise || is_enterprise && self.is_vault(), ..self }
     }
 
     /// The newest release that the rules know.
@@ -90,5 +121,28 @@ fn tried(product: Product) -> &'static [Version] {
 impl fmt::Display for Release {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{} {}", self.product.title(), self.version_and_edition())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_series_is_its_newest_known_patch() {
+        for (written, expected) in [
+            ("1.17", "1.17.6"),
+            ("1.17.2", "1.17.2"),
+            ("1.17.0", "1.17.0"),
+            ("1.19+ent", "1.19.5+ent"),
+            ("9.1", "9.1.0"),
+        ] {
+            assert_eq!(
+                Release::newest_patch(Product::Vault, written).unwrap().version_and_edition(),
+                expected
+            );
+        }
+        assert_eq!(Release::new(Product::OpenBao, "2.4").unwrap().spec(), "openbao@2.4.4");
+        assert_eq!(Release::new(Product::Vault, "1.19").unwrap().spec(), "vault@1.19.0");
     }
 }

@@ -24,9 +24,12 @@ impl Address {
         Self { host: host.to_lowercase(), port }
     }
 
+    pub fn is_loopback(&self) -> bool {
+        self.host.starts_with("127.") || ["localhost", "[::1]"].contains(&self.host.as_str())
+    }
+
     pub fn is_local(&self) -> bool {
-        self.host.starts_with("127.")
-            || ["localhost", "[::1]", "0.0.0.0", "unix"].contains(&self.host.as_str())
+        self.is_loopback() || ["0.0.0.0", "unix"].contains(&self.host.as_str())
     }
 
     /// Such as `vault-0.vault-internal`.

@@ -66,8 +66,8 @@ impl Deployment {
     }
 
     pub fn is_enterprise(&self) -> bool {
-        let versions = [&self.facts.version, &self.version_in_files];
-        versions.iter().filter_map(|version| version.value()).any(|version| version.contains("+ent"))
+        self.facts.is_enterprise()
+            || self.version_in_files.value().is_some_and(|version| version.contains("+ent"))
     }
 
     /// Whether a supervisor starts a client again that has exited.

@@ -25,10 +25,17 @@ impl ServerImage {
         Some(crate::release::of_image(&self.name)?.product)
     }
 
+    /// Whether it comes from the makers' own repository. Others have the same name, and another entrypoint.
+    pub(crate) fn is_official(&self) -> bool {
+        let (repository, _) = repository_and_tag(&self.name);
+        let mut parts = repository.rsplit('/').skip(1);
+        self.product().is_some() && matches!(parts.next(), None | Some("hashicorp" | "openbao" | "library"))
+    }
+
     /// `None` also if its tag has no version.
     pub(crate) fn release(&self) -> Option<Release> {
         let of_image = crate::release::of_image(&self.name)?;
-        Release::new(of_image.product, &of_image.version?)
+        Release::newest_patch(of_image.product, &of_image.version?)
     }
 
     /// Why the image with this tag does not start, or the one in the files if none is given.
@@ -38,7 +45,8 @@ impl ServerImage {
         let is_community = repository.ends_with("hashicorp/vault");
         let is_official = is_community || repository.ends_with("hashicorp/vault-enterprise");
         let cannot_lock = is_official
-            && Release::new(Product::Vault, tag).is_some_and(|release| release.has_image_without_mlock());
+            && Release::newest_patch(Product::Vault, tag)
+                .is_some_and(|release| release.has_image_without_mlock());
         let (code, what, advice) = match tag {
             "2.0.0" if is_community && self.sets_capability => (
                 Code::ImageNeedsCapability,

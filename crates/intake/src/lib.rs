@@ -24,6 +24,7 @@ mod from_cluster;
 mod go_template;
 mod image;
 mod kubernetes;
+mod label_matchers;
 mod lists;
 mod location;
 mod non_voters;

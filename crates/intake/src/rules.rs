@@ -1,6 +1,7 @@
 //! Reads the rules for Prometheus that are about the cluster.
 
 use crate::address::names_the_server;
+use crate::label_matchers::{Matcher, matchers};
 use crate::{Located, Rules, Source, SourceLocation};
 use serde::Deserialize;
 use serde_json::json;
@@ -9,13 +10,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_input::client_path::is_in;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    FileDifference, RuleExtras, Selector, Span, bail, prometheus_duration, scaled_expression,
+    FileDifference, Product, RuleExtras, Selector, Span, bail, prometheus_duration, scaled_expression,
 };
 
 /// The labels that a scrape adds, unlike those that the server exports.
 const TARGET_LABELS: &str = "app app_kubernetes_io_instance app_kubernetes_io_name cluster container \
                              datacenter dc endpoint env environment job kubernetes_namespace namespace pod \
                              region service site stage team";
+
+/// The labels that name the program of a target.
+const PROGRAM_LABELS: &str = "job app app_kubernetes_io_name container service";
 
 const URGENT: &str = "page critical emergency high error";
 const NOT_URGENT: &str = "ticket warning warn info low none";
@@ -79,7 +83,10 @@ pub(crate) fn is_rule_file(source: &Source) -> bool {
 }
 
 fn is_named(rule: &RawRule) -> bool {
-    names_the_server(&rule.expr) || rule.alert.as_deref().is_some_and(names_the_server)
+    // `up{job!="vault"}` is about everything else.
+    let excluding = matchers(&rule.expr).into_iter().filter(|matcher| matcher.is_negated);
+    let selecting = excluding.fold(rule.expr.clone(), |expr, matcher| expr.replace(matcher.text, ""));
+    names_the_server(&selecting) || rule.alert.as_deref().is_some_and(names_the_server)
 }
 
 pub(crate) fn read(sources: Vec<Source>) -> Result<Rules> {
@@ -186,14 +193,15 @@ fn about_the_cluster(sources: &[Source]) -> Result<Vec<Located<RawRule>>> {
         rules.extend(parse(source)?);
     }
     let named = || rules.iter().map(|rule| &rule.value).filter(|rule| is_named(rule));
-    let jobs: BTreeSet<_> =
-        named().flat_map(selectors).filter(is_scraped).filter_map(|selector| job(&selector)).collect();
+    let labels: Vec<_> = named()
+        .flat_map(selectors)
+        .filter(is_scraped)
+        .flat_map(|selector| wanted_labels(&selector))
+        .collect();
     let recorded: BTreeSet<_> = named().filter_map(|rule| rule.record.clone()).collect();
     let needed: BTreeSet<_> = named().flat_map(selectors).map(|selector| selector.metric).collect();
     rules.retain(|Located { value: rule, .. }| {
-        let covers = |selector: &Selector| {
-            selector.metric == "up" && job(selector).is_none_or(|job| jobs.contains(&job))
-        };
+        let covers = |selector: &Selector| selector.metric == "up" && may_select_servers(selector, &labels);
         let mut words = rule.expr.split(|c: char| !c.is_ascii_alphanumeric() && !"_:".contains(c));
         is_named(rule)
             || words.any(|word| recorded.contains(word))
@@ -242,8 +250,23 @@ pub(crate) fn is_of_the_server(metric: &str) -> bool {
     ["vault_", "bao_", "openbao_"].iter().any(|prefix| metric.starts_with(prefix))
 }
 
-fn job(selector: &Selector) -> Option<String> {
-    wanted_labels(selector).into_iter().find(|(name, _)| name == "job").map(|(_, value)| value)
+/// `labels` are those that other rules expect on the servers' series. Where they have none that names the
+/// program, it is taken to have the name of the product.
+fn may_select_servers(selector: &Selector, labels: &[(String, String)]) -> bool {
+    let lets_pass = |matcher: &Matcher| {
+        let of_label = labels.iter().filter(|(label, _)| label == matcher.label);
+        let known: Vec<_> = of_label.map(|(_, value)| value.as_str()).collect();
+        if !known.is_empty() {
+            known.iter().any(|value| matcher.accepts(value))
+        } else if !is_in(PROGRAM_LABELS, matcher.label) {
+            true
+        } else if matcher.is_negated {
+            !names_the_server(matcher.value)
+        } else {
+            Product::ALL.iter().any(|product| matcher.accepts(product.name()))
+        }
+    };
+    matchers(&selector.text).iter().all(lets_pass)
 }
 
 /// For each label, the value that most selectors ask for.
@@ -261,16 +284,12 @@ fn target_labels(rules: &[Located<RawRule>]) -> BTreeMap<String, String> {
 
 /// The target labels that a series needs for this selector.
 fn wanted_labels(selector: &Selector) -> Vec<(String, String)> {
-    let matchers = selector.text.split_once('{').map_or("", |(_, matchers)| matchers);
-    let parts: Vec<_> = matchers.split(['"', '\'', '`']).collect();
-    let label = |pair: &[&str]| {
-        let (name, operator) = pair[0].split_once('=')?;
-        let name = name.trim_matches(|c: char| c == ',' || c.is_whitespace());
-        let value = if operator.trim() == "~" { example_of(pair[1])? } else { pair[1].to_owned() };
-        let is_wanted = is_in(TARGET_LABELS, name) && !value.is_empty();
-        if is_wanted { Some((name.to_owned(), value)) } else { None }
+    let label = |matcher: Matcher| {
+        let value = if matcher.is_pattern { example_of(matcher.value)? } else { matcher.value.to_owned() };
+        let is_wanted = !matcher.is_negated && is_in(TARGET_LABELS, matcher.label) && !value.is_empty();
+        if is_wanted { Some((matcher.label.to_owned(), value)) } else { None }
     };
-    parts.chunks_exact(2).filter_map(label).collect()
+    matchers(&selector.text).into_iter().filter_map(label).collect()
 }
 
 /// A text that a simple regular expression matches.
@@ -353,6 +372,27 @@ mod tests {
             (vec!["Slow".to_owned(), "VaultBackupStale".to_owned()], 2)
         );
         assert!(read(vec![source(&GROUPS.replace("page", "warning"))]).unwrap().left_out.is_empty());
+    }
+
+    #[test]
+    fn an_alert_counts_only_if_its_selector_can_match_the_servers() {
+        let unlabelled =
+            "groups:\n- name: all\n  rules:\n  - { alert: Sealed, expr: vault_core_unsealed == 0 }\n";
+        for (rules, matchers, counts) in [
+            (unlabelled, r#"job=~"shop/(cart|checkout)""#, false),
+            (unlabelled, r#"app="shop""#, false),
+            (unlabelled, r#"job!~"vault.*""#, false),
+            (unlabelled, r#"job!="shop""#, true),
+            (unlabelled, r#"job=~".+""#, true),
+            (unlabelled, r#"namespace="security""#, true),
+            (GROUPS, r#"job=~"(web|secret)s?""#, true),
+            (GROUPS, r#"job!="secrets""#, false),
+            (GROUPS, r#"env="test""#, false),
+        ] {
+            let text = format!("{rules}  - {{ alert: Other, expr: 'up{{{matchers}}} < 1' }}\n");
+            let alerts = read(vec![source(&text)]).unwrap().alerts;
+            assert_eq!(alerts.iter().any(|alert| alert.value.0 == "Other"), counts, "{matchers}");
+        }
     }
 
     #[test]

@@ -2,30 +2,30 @@
 //! `vaultquake.yaml`, the snapshot, the other files, and last a blueprint. Only the seal is always that of
 //! the snapshot, because no other opens its data.
 
+use super::claim::Claim;
 use super::equipment::Equipment;
 use super::fit::Twin;
 use super::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
 use super::ingress::Ingress;
 use super::non_voters;
-use super::origins::{Claim, Origins};
+use super::origins::Origins;
+use super::product::TeamServer;
 use super::sources::Sources;
 use super::timing::{election_s, switch_s};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::snapshot::SnapshotSeen;
-use vaultquake_configcheck::Release;
 use vaultquake_driver::cluster_description::ClusterDescription;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::DEFAULT_SERVER;
 use vaultquake_intake::running::Record;
 use vaultquake_intake::{
-    self as intake, Code, Configuration, Deployment, Fact, FactName, Facts, SHAMIR, SourceLocation,
+    self as intake, Code, Configuration, Deployment, Fact, FactName, Facts, Harm, SHAMIR, SourceLocation,
 };
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{
     AuditDevice, AuditKind, BalancerKind, Bound, Comparison, ConfigFile, FileDifference, Fill, NodeId,
-    Objective, ObjectiveId, Product, Span, Storage, TrafficSource, TwinSettings, Unit, Version, bail,
-    counted,
+    Objective, ObjectiveId, Span, Storage, TrafficSource, TwinSettings, Unit, Version, bail, counted,
 };
 use vaultquake_scenario::{ClusterData, ClusterSpec, FailoverTiming, Voters};
 
@@ -81,6 +81,7 @@ impl Sources {
             untested_route = twin.route(deployment, &equipment());
             twin.operations(deployment);
             twin.remarks(deployment);
+            twin.broken_parts(deployment);
             twin.origins.has_guessed_audit = twin.spec.audit.is_none() && self.blueprint.is_none();
         }
         twin.short_forms();
@@ -188,24 +189,16 @@ impl<'d> Description<'d> {
         let written = self.snapshot.iter().flat_map(|seen| &seen.versions);
         let newest = written.max_by_key(|text| Version::parse(text).map(|version| version.numbers)).cloned();
         let version = self.origins.settle("the version", self.claims(&self.facts.version, newest));
-        let number = version.as_ref().map(|claim| &claim.value).or(self.facts.version.value());
-        // OpenBao began with version 2.
-        let by_number = number.filter(|number| number.starts_with("1.")).map(|_| Product::Vault);
-        let product =
-            self.facts.product.known().copied().or(by_number).or(self.facts.product.value().copied());
-        let release = product.map(|product| {
-            number.and_then(|number| Release::new(product, number)).unwrap_or(Release::newest(product))
-        });
-        let of_cluster = release.map_or(DEFAULT_SERVER.to_owned(), |release| release.spec());
+        let server = TeamServer::new(&self.facts, version);
+        let of_cluster = server.release().map_or(DEFAULT_SERVER.to_owned(), |release| release.spec());
         self.spec.server = Some(self.sources.flags.server.clone().unwrap_or(of_cluster));
         let members = self.sources.record.iter().flat_map(Record::voters);
         for member in members.filter(|member| member.is_alive != Some(false)) {
-            if let Some(other) = member.version.as_ref().filter(|other| Some(*other) != number) {
+            if let Some(other) = member.version.as_ref().filter(|other| Some(*other) != server.number()) {
                 self.origins.stand_in(format!("the same version for {}, which runs {other}", member.id));
             }
         }
-        self.origins.product = self.facts.product.known().copied();
-        self.origins.version = version;
+        self.origins.server = server;
     }
 
     /// Leaves the non-voters out if the server has none.
@@ -383,6 +376,21 @@ impl<'d> Description<'d> {
             unread.chain(clients).chain(deployment.not_understood.iter().map(|file| &file.path)).collect();
         if !unused.is_empty() {
             self.origins.stand_in(format!("nothing for {}, which `assess --plan` lists", file_names(unused)));
+        }
+    }
+
+    /// A twin has no image, volume or pod, so it can start where the team's cluster cannot.
+    fn broken_parts(&mut self, deployment: &Deployment) {
+        let fatal =
+            deployment.findings.iter().filter(|it| it.harm == Harm::DoesNotStart && it.guesses.is_empty());
+        let named = |finding: &intake::Finding| match &finding.location {
+            Some((file, line)) => format!("`{}` at {}:{line}", finding.code.name(), file_name(file)),
+            None => format!("`{}`", finding.code.name()),
+        };
+        let found = fatal.map(named).collect::<Vec<_>>().join(", ");
+        if !found.is_empty() {
+            self.origins
+                .stand_in(format!("possibly working parts for broken ones (`assess --plan` finds {found})"));
         }
     }
 

@@ -5,9 +5,11 @@ use vaultquake_collect::read_bundle;
 use vaultquake_driver::shell::shell_quote;
 use vaultquake_input::read_text;
 use vaultquake_intake::running::{RECORD_FILE, Record};
-use vaultquake_intake::{Deployment, IntakeError, Located, Survey, UnreadFile, names_files, survey};
-use vaultquake_model::bail;
+use vaultquake_intake::{
+    Deployment, FileRole, IntakeError, Located, Survey, UnreadFile, names_files, survey,
+};
 use vaultquake_model::error::Result;
+use vaultquake_model::{bail, counted};
 
 const NAMES_SHOWN_MAX: usize = 20;
 
@@ -124,7 +126,13 @@ pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(
         return Ok((deployment, ignored));
     }
     let line = |it: &Deployment| {
-        format!("\n  --env {}    {} at {}", shell_quote(&it.name), it.deployed_by, it.location)
+        let line = format!("\n  --env {}    {} at {}", shell_quote(&it.name), it.deployed_by, it.location);
+        // One play can serve several inventories.
+        let shares_place = all.iter().filter(|other| other.location == it.location).count() > 1;
+        let Some(nodes) = it.facts.nodes.value().filter(|_| shares_place) else { return line };
+        let listed = it.files.iter().find(|file| file.taken_for == FileRole::AnsibleInventory);
+        let inventory = listed.map(|file| format!(" in {}", file.path.display())).unwrap_or_default();
+        format!("{line}, {}{inventory}", counted((*nodes).into(), "node"))
     };
     let mut names: String = all.iter().take(NAMES_SHOWN_MAX).map(line).collect();
     if all.len() > NAMES_SHOWN_MAX {

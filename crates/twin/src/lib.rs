@@ -11,6 +11,7 @@
 //! Internal: the library is the crate `vaultquake`.
 
 pub mod alerts;
+mod claim;
 mod copy_limits;
 mod describe;
 mod equipment;
@@ -21,6 +22,9 @@ mod ingress;
 pub mod non_voters;
 mod origins;
 mod placeholders;
+mod product;
+#[cfg(test)]
+mod product_tests;
 #[cfg(test)]
 mod shape_tests;
 mod sites;
@@ -35,7 +39,7 @@ mod upgrade;
 pub use equipment::Equipment;
 pub use fit::Twin;
 pub use ingress::Ingress;
-pub use origins::runs;
+pub use product::runs;
 pub use sources::{Sources, TwinFlags};
 pub use stand_in::following_the_leader;
 pub use up::up_request;

@@ -1,31 +1,16 @@
 //! Where each part of a twin comes from, and what stood in for it in one run.
 
+use super::claim::Claim;
+use super::product::{Line, TeamServer};
 use std::fmt::Display;
 use vaultquake_input::client_path::users_file;
-use vaultquake_model::{
-    Objective, Placement, Product, Provenance, Route, Scenario, Server, Version, counted,
-};
-
-/// What one source says of a part.
-#[derive(Clone)]
-pub struct Claim<T> {
-    pub value: T,
-    /// Such as `the snapshot` or `vault.hcl:3`.
-    pub source: String,
-}
-
-impl<T> Claim<T> {
-    pub fn new(value: T, source: impl Display) -> Self {
-        Self { value, source: source.to_string() }
-    }
-}
+use vaultquake_model::{Objective, Placement, Provenance, Route, Scenario, Server, counted};
 
 #[derive(Clone, Default)]
 pub struct Origins {
     /// The parts that are the same in every run.
     pub settled: Provenance,
-    pub product: Option<Product>,
-    pub version: Option<Claim<String>>,
+    pub server: TeamServer,
     /// The user's files of the servers, such as `vault-1.hcl and 4 more files`.
     pub files: Option<String>,
     /// The balancer, or what stands in for it.
@@ -76,7 +61,10 @@ impl Origins {
     /// The scenario must have its placement.
     pub fn of_run(&self, scenario: &Scenario, server: &Server) -> Provenance {
         let mut of_run = Self::default();
-        self.add_server(server, &mut of_run);
+        match self.server.line(server) {
+            Line::Yours(line) => of_run.yours(line),
+            Line::StandIn(line) => of_run.stand_in(line),
+        }
         if self.has_image {
             of_run.stand_in("the server's program for your image and its entrypoint");
         }
@@ -102,21 +90,6 @@ impl Origins {
             name: self.settled.name.clone(),
             overruled: self.settled.overruled.clone(),
             ..of_run.settled
-        }
-    }
-
-    fn add_server(&self, server: &Server, of_run: &mut Self) {
-        let title = Product::from_name(&server.product).map_or(&*server.product, |product| product.title());
-        let ran = format!("{title} {}", server.version);
-        match (self.product.filter(|product| product.name() != server.product), &self.version) {
-            (Some(product), _) => of_run.stand_in(format!("{ran} for your {}", product.title())),
-            (None, Some(version)) if runs(&version.value, server) => {
-                of_run.yours(format!("{ran} ({})", version.source))
-            }
-            (None, Some(version)) => {
-                of_run.stand_in(format!("{ran} for your {} ({})", version.value, version.source))
-            }
-            (None, None) => of_run.stand_in(format!("{ran}, as your version is not known")),
         }
     }
 
@@ -219,10 +192,4 @@ fn add_limits(scenario: &Scenario, of_run: &mut Origins) {
     if !default.is_empty() {
         of_run.stand_in(format!("the limit of {}", ids(&default)));
     }
-}
-
-/// Whether the server has this version, or one of this series.
-pub fn runs(version: &str, server: &Server) -> bool {
-    let is_series = Version::parse(version).is_some_and(|version| version.is_series());
-    server.version == version || is_series && server.version.starts_with(&format!("{version}."))
 }

@@ -22,7 +22,7 @@ use vaultquake_input::{ConfigText, read_server_config_texts};
 use vaultquake_model::Product;
 
 pub use sandboxed_server::sandbox;
-use vaultquake_configcheck::Code;
+use vaultquake_configcheck::{Code, Finding, Fix, Severity, listener_read_twice};
 
 /// # Errors
 /// The server or a file cannot be used.
@@ -36,6 +36,7 @@ pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
     let server = program.map(|program| SandboxedServer { program });
     let host = server.as_ref().map(|server| server as &dyn Host);
     let (mut checked, trial) = verify(&texts, &release, host).map_err(usage)?;
+    checked.findings.splice(..0, read_twice(&options.paths, &texts, release.product));
     for finding in &mut checked.findings {
         finding.command = finding.scenario.map(|scenario| command(scenario, options, &release));
         let is_allowed = options.allow.iter().any(|code| code == finding.code.name());
@@ -50,11 +51,26 @@ pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
     Ok(if report.problems() == 0 { Exit::Pass } else { Exit::Failed })
 }
 
+/// `texts` has each file once, however many of the paths lead to it.
+fn read_twice(paths: &[PathBuf], texts: &[ConfigText], product: Product) -> Vec<Finding> {
+    let arguments: Vec<_> = paths.iter().filter_map(|path| std::path::absolute(path).ok()).collect();
+    let of_file = |ConfigText { path, text, .. }: &ConfigText| {
+        let line = listener_read_twice(product, &arguments, &std::path::absolute(path).ok()?, text)?;
+        let what = "two of the paths lead to this listener, so a server that gets them all does not start";
+        Some(Finding {
+            location: Some((path.clone(), line)),
+            fix: Fix::by_hand("name the file or its folder, and only once"),
+            ..Finding::new(Severity::Error, Code::ReadTwice, what.to_owned())
+        })
+    };
+    texts.iter().filter_map(of_file).collect()
+}
+
 /// The errors that the text of a configuration shows, each with its place.
 pub fn errors_in_text(path: &std::path::Path) -> vaultquake_model::error::Result<Vec<String>> {
     let texts = read_server_config_texts(&[path.to_owned()])?;
     let (checked, _) = verify(&texts, &guess(&texts), None)?;
-    let errors = checked.findings.iter().filter(|it| it.severity == vaultquake_configcheck::Severity::Error);
+    let errors = checked.findings.iter().filter(|it| it.severity == Severity::Error);
     Ok(errors.map(ToString::to_string).collect())
 }
 

@@ -1,25 +1,49 @@
 //! Describes a file of HAProxy or nginx, and the health check of any other balancer, in the same terms.
 
-use super::server_files::ServerFiles;
+use super::server_files::{ServerFiles, has_tls};
+use crate::address::Address;
 use crate::balancer::{Behaviour, HealthRequest, PLAIN_TO_TLS, Probe};
-use crate::{CheckProtocol, Fact, HealthCheck, Route};
+use crate::{CheckProtocol, Fact, HealthCheck, Located, Route};
+use vaultquake_input::Hcl;
+use vaultquake_rules::Uncertain;
 use vaultquake_rules::details::{Balancer, BalancerKind, CheckFailure, CheckKind};
 
 pub(super) fn of_file(file: &crate::Balancer, behaviour: &Behaviour, server: &ServerFiles) -> Balancer {
     let (failure, fails_open) = behaviour.probe.as_ref().and_then(|probe| failure(probe, server)).unzip();
     let listens_with_tls = behaviour.servers.first().and_then(|node| server.has_tls_on(Some(node.port?)));
+    let unreachable = unreachable_listener(behaviour, server);
+    // A server that announces another address than its listener's may be behind a proxy on its machine.
+    let api_addr = server.get("api_addr").and_then(|option| option.value.text());
+    let may_have_proxy = api_addr.is_none_or(|url| !Address::of(&url).is_loopback());
+    let guess = may_have_proxy.then_some("no proxy on the servers' machines passes that port on to loopback");
+    let of_unreachable = unreachable.as_ref().filter(|_| !may_have_proxy).and_then(|it| has_tls(it.value));
     Balancer {
         kind: BalancerKind::Program(file.program),
         check: behaviour.check,
         failure,
         fails_open: fails_open == Some(true),
-        tls: behaviour.forwards_with_tls.zip(listens_with_tls),
+        tls: behaviour.forwards_with_tls.zip(listens_with_tls.or(of_unreachable)),
+        loopback_listener: unreachable.map(|listener| Uncertain::new(listener.location, guess)),
         listed_nodes: behaviour.count(),
         drops_after: behaviour.drops_after,
         returns_after: behaviour.returns_after,
         check_location: Some(file.source.location(behaviour.line)),
         servers_location: Some(file.source.location(behaviour.first_server_line)),
     }
+}
+
+/// The listener for which the balancer's servers are meant, if it is only on loopback and they are not.
+fn unreachable_listener<'s>(behaviour: &Behaviour, server: &'s ServerFiles) -> Option<Located<&'s Hcl>> {
+    // Docker Desktop and Podman lead these names to the loopback of their host.
+    let may_be_loopback = |node: &Address| {
+        node.is_local()
+            || ["host.docker.internal", "host.containers.internal"].contains(&node.host.as_str())
+            || node.host.contains(['$', '{'])
+    };
+    if behaviour.servers.iter().any(may_be_loopback) {
+        return None;
+    }
+    server.only_on_loopback(behaviour.servers.first()?.port?)
 }
 
 /// `None` unless the route is one through a balancer that cannot run here.
@@ -35,6 +59,7 @@ pub(super) fn of_route(route: &Fact<Route>, server: &ServerFiles) -> Option<Bala
         failure,
         fails_open: all_pass == Some(true) || check.is_some_and(|check| check.fails_open),
         tls: None,
+        loopback_listener: None,
         listed_nodes: None,
         drops_after: check.map(HealthCheck::drops_after).unwrap_or_default(),
         returns_after: check.map(HealthCheck::returns_after).unwrap_or_default(),

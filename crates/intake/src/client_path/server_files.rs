@@ -7,6 +7,8 @@ use crate::{Configuration, Facts, Located, ServerSetup, SourceLocation};
 use std::collections::BTreeSet;
 use vaultquake_input::Hcl;
 
+const DEFAULT_LISTENER: &str = "127.0.0.1:8200";
+
 pub(crate) struct ServerFiles {
     /// The files of each node. A node of which one cannot be parsed is left out.
     nodes: Vec<NodeFiles>,
@@ -39,10 +41,24 @@ impl ServerFiles {
 
     /// Whether the listeners that other machines reach have TLS. `None` if there is none, or if they differ.
     pub fn has_tls_on(&self, port: Option<u16>) -> Option<bool> {
-        let has_tls =
-            |body: &Hcl| body.get("tls_disable").map_or(Some(false), Hcl::flag).map(|is_off| !is_off);
         let mut all = self.reachable_on(port).map(has_tls);
         all.next()?.filter(|first| all.all(|other| other == Some(*first)))
+    }
+
+    /// The listener on this port, if every node has only listeners on loopback.
+    pub fn only_on_loopback(&self, port: u16) -> Option<Located<&Hcl>> {
+        let address = |body: &Hcl| match body.get("address") {
+            Some(address) => address.text().map(|text| Address::of(&text)),
+            None => Some(Address::of(DEFAULT_LISTENER)),
+        };
+        let all = self.nodes.iter().flat_map(|files| files.stanzas("listener"));
+        let all: Vec<_> = all.filter(|stanza| stanza.kind == "tcp").collect();
+        if !all.iter().all(|stanza| address(stanza.body).is_some_and(|address| address.is_loopback())) {
+            return None;
+        }
+        let listener =
+            all.into_iter().find(|stanza| address(stanza.body).is_some_and(|it| it.port == Some(port)))?;
+        Some(Located { value: listener.body, location: listener.location })
     }
 
     /// On another port, a sidecar may respond.
@@ -90,4 +106,9 @@ impl ServerFiles {
         let stanzas = self.nodes.first().into_iter().flat_map(|files| files.stanzas("listener"));
         stanzas.filter(|stanza| stanza.kind == "tcp").map(|stanza| stanza.body)
     }
+}
+
+/// `None` if the value of the listener's `tls_disable` does not say.
+pub(super) fn has_tls(listener: &Hcl) -> Option<bool> {
+    listener.get("tls_disable").map_or(Some(false), Hcl::flag).map(|is_off| !is_off)
 }

@@ -12,12 +12,11 @@ use k8s_openapi::api::core::v1::PodSpec;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::LabelSelector;
 use serde_json::{Value, json};
 use std::mem::take;
-use vaultquake_kubecheck::check::{Risk, Server, Usage, inspect, risks};
+use vaultquake_kubecheck::check::{Risk, Server, Usage, Zones, inspect, risks};
 use vaultquake_kubecheck::installation::Installation;
-use vaultquake_kubecheck::resources::{self, Resources, items, selects};
+use vaultquake_kubecheck::resources::{self, Resources, selects};
 use vaultquake_model::{Product, Version};
 
-const ZONE_LABELS: [&str; 2] = ["topology.kubernetes.io/zone", "failure-domain.beta.kubernetes.io/zone"];
 /// No fact is wrong and no risk is made up if these fields of the workload cannot be read.
 const DISPENSABLE: [&str; 8] = [
     "/metadata",
@@ -231,6 +230,7 @@ impl Workload<'_> {
         }
         deployed.facts.product = product;
         deployed.facts.version = version;
+        deployed.facts.names_enterprise = release.is_enterprise;
     }
 
     fn nodes(&self) -> Fact<u8> {
@@ -246,25 +246,20 @@ impl Workload<'_> {
     }
 
     fn zones(&self) -> Fact<u8> {
-        let pod = self.server.pod_spec();
         let location = |field: &str| self.object.location_of(&format!("{POD}.{field}"));
-        let is_by_zone = |label: &str, selector| ZONE_LABELS.contains(&label) && self.is_selected(selector);
-        let apart = pod.affinity.iter().filter_map(|affinity| affinity.pod_anti_affinity.as_ref());
-        let mut required =
-            apart.flat_map(|rules| items(&rules.required_during_scheduling_ignored_during_execution));
-        let mut spread = items(&pod.topology_spread_constraints).iter();
-        if pod.node_selector.iter().flatten().any(|(label, _)| ZONE_LABELS.contains(&label.as_str())) {
-            Fact::Read(1, location("nodeSelector"))
-        } else if required.any(|rule| is_by_zone(&rule.topology_key, &rule.label_selector)) {
-            self.nodes().known().map_or(Fact::Unknown, |nodes| Fact::Read(*nodes, location("affinity")))
-        } else if spread.any(|rule| is_by_zone(&rule.topology_key, &rule.label_selector)) {
-            let reason = format!(
-                "{} spreads the pods over zones, of which most regions have three",
-                location("topologySpreadConstraints")
-            );
-            Fact::guessed(self.server.replicas().min(3) as u8, reason)
-        } else {
-            Fact::Unknown
+        match self.server.zones() {
+            Zones::Limited { count, field } => Fact::Read(count, location(field)),
+            Zones::OneEach => {
+                self.nodes().known().map_or(Fact::Unknown, |nodes| Fact::Read(*nodes, location("affinity")))
+            }
+            Zones::Spread { .. } => {
+                let reason = format!(
+                    "{} spreads the pods over zones, of which most regions have three",
+                    location("topologySpreadConstraints")
+                );
+                Fact::guessed(self.server.replicas().min(3) as u8, reason)
+            }
+            Zones::Open => Fact::Unknown,
         }
     }
 

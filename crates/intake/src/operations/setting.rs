@@ -24,7 +24,7 @@ impl ClusterSetting {
     pub fn of(Deployment { server, facts, .. }: &Deployment) -> Self {
         let mut setting = Self {
             storage: facts.storage_type().to_owned(),
-            is_enterprise: facts.version.value().is_some_and(|version| version.contains("ent")),
+            is_enterprise: facts.is_enterprise(),
             ..Self::default()
         };
         server.configurations.iter().flatten().for_each(|source| setting.read(source));

@@ -32,7 +32,7 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
     let product = facts.product.value().copied().unwrap_or(Product::Vault);
     let release = facts.version.value().and_then(|version| Release::new(product, version));
     let is_ours = facts.configuration.value() == Some(&Configuration::Defaults);
-    let assumed = release.unwrap_or(Release::newest(product));
+    let assumed = release.unwrap_or(Release::newest(product)).or_enterprise(facts.is_enterprise());
     let named = release.map_or("the server".to_owned(), |release| release.to_string());
     // A file may hold several texts, so each is named by its number.
     let name = |number: usize| PathBuf::from(number.to_string());
@@ -57,10 +57,11 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
     let check =
         |release: &Release| check_texts_in(&texts, release, surroundings()).unwrap_or_default().findings;
     let older = OLDER_SERIES.iter().filter(|(of, _)| release.is_none() && *of == product);
+    let first_of = |series: &str| {
+        Some(Release::new(product, &format!("{series}.0"))?.or_enterprise(assumed.is_enterprise))
+    };
     let older = LazyCell::new(|| {
-        older
-            .filter_map(|(_, series)| Some((series, check(&Release::new(product, &format!("{series}.0"))?))))
-            .collect::<Vec<_>>()
+        older.filter_map(|(_, series)| Some((series, check(&first_of(series)?)))).collect::<Vec<_>>()
     });
     let guess_of_version = |finding: &Finding| {
         let is_same = |other: &Finding| {

@@ -104,10 +104,16 @@ impl<'f> SheetEntry<'f> {
     }
 }
 
+/// Words that people write for a key, and that no spelling relates to it.
+const SYNONYMS: [(&str, &str); 4] =
+    [("availability", "slo"), ("product", "server"), ("version", "server"), ("replicas", "nodes")];
+
 pub fn unknown_word(what: &str, word: &str, known: &[&'static str]) -> String {
     let is_name = word.len() <= 24 && word.chars().all(|c| c.is_ascii_alphabetic() || "_- ".contains(c));
     let named = if is_name { format!("the {what} `{word}`") } else { format!("this {what}") };
-    match nearest(word, known.iter().copied()) {
+    let synonym =
+        SYNONYMS.into_iter().find(|(other, key)| word.eq_ignore_ascii_case(other) && known.contains(key));
+    match synonym.map(|(_, key)| key).or_else(|| nearest(word, known.iter().copied())) {
         Some(near) => format!("{named} is unknown; did you mean `{near}`?"),
         None => format!("{named} is unknown; write one of {}", known.join(", ")),
     }

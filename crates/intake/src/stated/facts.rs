@@ -33,6 +33,7 @@ pub fn facts(file: SheetEntry) -> Result<Facts> {
     Ok(Facts {
         product: server.map(|(product, _)| product),
         version,
+        names_enterprise: false,
         nodes: stated(file, "nodes", |entry| entry.count(COUNTS))?,
         non_voters: stated(file, "non_voters", |entry| entry.count(0..=*COUNTS.end()))?,
         zones: stated(file, "zones", |entry| entry.count(COUNTS))?,

@@ -11,7 +11,7 @@ mod tests;
 pub use schema::promises_schema;
 pub(crate) use slo_files::add_objectives;
 
-use crate::tree::normalised;
+use crate::tree::{has_extension, normalised};
 use crate::{Event, Facts, Promises, TwinSources};
 use entry::{SheetEntry, unknown_word};
 use serde_json::{Map, Value};
@@ -129,7 +129,21 @@ pub fn is_promises_file(path: &Path, text: &str) -> bool {
     let has_key = |line: &str| line.split_once(':').is_some_and(|(key, _)| KEYS.contains(&key));
     let is_named =
         path.file_stem().is_some_and(|stem| stem.to_string_lossy().split('-').next() == Some("vaultquake"));
-    has_promises(text) || is_named && text.lines().any(has_key) && !text.lines().any(is_of_other_kind)
+    let is_sheet = is_named && text.lines().any(has_key) || has_only_unknown_keys(path, text);
+    has_promises(text) || is_sheet && !text.lines().any(is_of_other_kind)
+}
+
+/// A `vaultquake.yaml` is the sheet even if all its keys are wrong, unless it is a pipeline, a playbook or a
+/// Compose file that runs this program.
+fn has_only_unknown_keys(path: &Path, text: &str) -> bool {
+    const OF_OTHER_TOOLS: [&str; 7] =
+        ["jobs:", "steps:", "script:", "include:", "extends:", "services:", "accept:"];
+    let is_key = |line: &str| line.starts_with(char::is_alphabetic) && line.contains(':');
+    let is_of_other_tool = |line: &str| OF_OTHER_TOOLS.iter().any(|key| line.trim_start().starts_with(key));
+    path.file_stem().is_some_and(|stem| stem == "vaultquake")
+        && has_extension(path, &["yaml", "yml"])
+        && text.lines().any(is_key)
+        && !text.lines().any(is_of_other_tool)
 }
 
 fn has_promises(text: &str) -> bool {

@@ -101,6 +101,12 @@ fn with_facts(
         facts = facts.or(hints::release(&site, &files, scopes));
     }
     facts.product = facts.product.or(hints::product(&site, &nodes[0]));
+    if facts.product.value().is_none() {
+        let taken = deployment.files.iter().filter_map(|file| tree.get(&file.path));
+        let mentioning =
+            files.iter().filter(|file| file.observation.is_some()).filter_map(|file| file.source());
+        facts.product = hints::started_product(taken.chain(&installed).chain(mentioning));
+    }
     deployment.facts = facts;
     complete_facts(&mut deployment, &nodes, &stated.facts, is_plain);
     deployment.facts.safeguards.clone_from(&stated.facts.safeguards);

@@ -240,3 +240,36 @@ cat > /bin/save";
         Files::of("cloud").edited("cat > /etc/cron.hourly/save", units).read().facts.backup.value().is_some()
     );
 }
+
+#[test]
+fn a_balancer_on_another_machine_cannot_reach_loopback() {
+    let server = "api_addr = \"http://127.0.0.1:8200\"\nstorage \"consul\" {}\n\
+                  listener \"tcp\" {\naddress = \"127.0.0.1:8200\"\ntls_disable = true\n}\n";
+    let nginx = "upstream vault { server localhost:8200; }\n\
+                 server { listen 80; location / { proxy_pass http://vault; } }\n";
+    let beside = Files(Default::default())
+        .with("vault.hcl", server)
+        .with("nginx.conf", nginx)
+        .with("vaultquake.yaml", "nodes: 1\nroute: nginx");
+    assert_adds(
+        &beside,
+        &[["localhost", "10.0.0.1", "no-listener"], ["localhost", "host.docker.internal", ""]],
+    );
+    let apart = beside.edited("localhost", "10.0.0.1");
+    assert_adds(
+        &apart,
+        &[
+            ["http://vault", "https://vault", "tls-mismatch"],
+            ["http://127.0.0.1", "http://10.0.0.1", "no-listener?"],
+        ],
+    );
+    assert!(!codes(&apart.edited("\"127.0.0.1:", "\"0.0.0.0:")).contains("no-listener"));
+}
+
+#[test]
+fn an_option_of_enterprise_is_known_to_its_image_without_a_version() {
+    let compose = "services:\n  a: { image: hashicorp/vault-enterprise, command: server, volumes: ['.:/vault/config'] }";
+    let server = "storage \"consul\" {}\nlistener \"tcp\" { tls_disable = true }\nreporting { }\n";
+    let files = Files(Default::default()).with("compose.yaml", compose).with("a.hcl", server);
+    assert_adds(&files, &[["vault-enterprise", "vault", "unknown-option"]]);
+}

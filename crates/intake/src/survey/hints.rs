@@ -6,9 +6,21 @@ use super::scopes::Scopes;
 use crate::location::words;
 use crate::release;
 use crate::server::Node;
-use crate::{Fact, Facts};
+use crate::{Fact, Facts, Source};
+use regex_lite::Regex;
+use std::sync::LazyLock;
 use vaultquake_configcheck::options::types;
 use vaultquake_model::Product;
+
+/// The commands that start or install a server. Each captures the name of its program, unit or package.
+static COMMANDS: LazyLock<Regex> = LazyLock::new(|| {
+    let commands = [
+        r"(?:^|[\s/=])(vault|bao) server +-+config",
+        r"systemctl +(?:--now +)?(?:enable|start|restart) +(?:--now +)?(vault|openbao)(?:\.service)?(?:\s|$)",
+        r"\b(?:apt|apt-get|yum|dnf|zypper|apk) .*\b(?:install|add)\b.* (vault|openbao)(?:-enterprise)?(?:[\s=]|$)",
+    ];
+    Regex::new(&commands.join("|")).unwrap()
+});
 
 /// The product and its version. The nearest of `files` come first.
 pub fn release(site: &Site, files: &[&File], scopes: &Scopes) -> Facts {
@@ -47,4 +59,24 @@ pub fn product(site: &Site, node: &Node) -> Fact<Product> {
     } else {
         Fact::Unknown
     }
+}
+
+/// The product that a line of these files starts or installs. OpenBao counts first, because its users often
+/// keep a unit or a client named `vault`.
+pub fn started_product<'s>(sources: impl Iterator<Item = &'s Source>) -> Fact<Product> {
+    let mut found = Vec::new();
+    for source in sources {
+        for (number, line) in (1..).zip(source.text.lines()) {
+            let may_count =
+                (line.contains("vault") || line.contains("bao")) && !line.trim_start().starts_with('#');
+            let captures = if may_count { COMMANDS.captures(line) } else { None };
+            let name = captures.and_then(|captures| captures.iter().skip(1).flatten().next());
+            found.extend(name.map(|name| (name.as_str(), source.location(number))));
+        }
+    }
+    let Some((name, location)) = found.iter().min_by_key(|(name, _)| *name == "vault") else {
+        return Fact::Unknown;
+    };
+    let product = if *name == "vault" { Product::Vault } else { Product::OpenBao };
+    Fact::guessed(product, format!("{location} installs or starts `{name}`"))
 }

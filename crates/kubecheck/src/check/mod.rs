@@ -10,6 +10,7 @@ mod process;
 mod risk;
 mod rules;
 mod server;
+mod zones;
 
 pub use finding::Checked;
 pub use process::Process;
@@ -17,6 +18,7 @@ pub use process::mounts::File;
 pub use risk::{Risk, Usage, harm_with_unsealer};
 pub use rules::{equivalent_request, is_ready_when_sealed};
 pub use server::Server;
+pub use zones::Zones;
 
 use crate::installation::Installation;
 use server::Parsed;

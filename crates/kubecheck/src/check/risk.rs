@@ -44,6 +44,7 @@ impl Risk {
         if matches!(
             code,
             Code::FileNotMounted
+                | Code::ReadTwice
                 | Code::RegistrationFails
                 | Code::RegistrationForbidden
                 | Code::ProbeNeverPasses
@@ -115,8 +116,9 @@ fn harm(server: &Server, usage: Usage, found: &Finding) -> Option<Harm> {
             let cores = number(server.container.resources.as_ref()?.limits.as_ref()?.get("cpu")?)?;
             (cores <= CORES_MIN).then_some(Harm::LessReserve)?
         }
+        Code::ReadTwice => Harm::DoesNotStart,
         code if found.severity == Severity::Note || Code::CONFIGURATION.contains(&code) => return None,
-        Code::UnsealedByHand => return None,
+        Code::UnsealedByHand | Code::ZoneHoldsMajority => return None,
         // No budget can help a cluster that needs all of its servers.
         Code::NoBudget | Code::BudgetOfNone | Code::BudgetTooLarge if !has_spare => return None,
         Code::NoBudget if usage.is_excerpt => Harm::Outage,
@@ -162,7 +164,7 @@ fn prefers_other_nodes(server: &Server) -> bool {
 
 fn field(code: Code) -> &'static str {
     match code {
-        Code::DevMode => "args",
+        Code::DevMode | Code::ReadTwice => "args",
         Code::NoLicence | Code::ImageNeedsCapability => "image",
         Code::NoVolume | Code::FileNotMounted | Code::AuditNotRotated | Code::CertificateNotReloaded => {
             "volumeMounts"

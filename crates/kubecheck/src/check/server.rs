@@ -14,6 +14,7 @@ use std::ops::Deref;
 use std::path::{Path, PathBuf};
 use vaultquake_configcheck::{Address, Config, ConfigLocation, Release, Stanza, Surroundings};
 use vaultquake_input::{ConfigFile, ConfigText, Hcl};
+use vaultquake_model::repository_and_tag;
 
 /// The key of the ConfigMap in which the charts put the configuration of the values.
 const FILE_OF_CHART: &str = "extraconfig-from-values.hcl";
@@ -49,7 +50,10 @@ impl Parsed {
             name_location: None,
         };
         let tagged = release_of(installation);
-        let release = tagged.unwrap_or(Release::newest(installation.product));
+        let (repository, _) = repository_and_tag(installation.image());
+        let release = tagged
+            .unwrap_or(Release::newest(installation.product))
+            .or_enterprise(repository.ends_with("vault-enterprise"));
         Self { texts, files, release, is_release_guessed: tagged.is_none(), surroundings }
     }
 

@@ -1,5 +1,6 @@
 //! The balancer, the Agents and the alerts.
 
+use crate::uncertain::Uncertain;
 use crate::{BalancerProgram, Located, SourceLocation};
 use std::collections::BTreeSet;
 use vaultquake_model::Span;
@@ -14,6 +15,8 @@ pub struct Balancer {
     pub fails_open: bool,
     /// Whether it sends requests with TLS, and whether the listener has TLS.
     pub tls: Option<(bool, bool)>,
+    /// The listener on the port of its servers, if that is only on loopback and it connects elsewhere.
+    pub loopback_listener: Option<Uncertain<SourceLocation>>,
     /// `None` if it finds them itself.
     pub listed_nodes: Option<usize>,
     pub drops_after: Span,

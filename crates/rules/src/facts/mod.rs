@@ -30,6 +30,8 @@ pub struct Facts {
     pub product: Fact<Product>,
     /// Such as `1.21.4` or `1.17.3+ent`.
     pub version: Fact<String>,
+    /// Whether an image or a package is that of Vault Enterprise. It counts while there is no version.
+    pub names_enterprise: bool,
     pub nodes: Fact<u8>,
     /// How many of the nodes do not vote in Raft.
     pub non_voters: Fact<u8>,
@@ -103,6 +105,7 @@ impl Facts {
             version: if_of_product(self.version, self.product)
                 .or(if_of_product(other.version, other.product)),
             product,
+            names_enterprise: self.names_enterprise || other.names_enterprise,
             nodes: self.nodes.or(other.nodes),
             non_voters: self.non_voters.or(other.non_voters),
             zones: self.zones.or(other.zones),
@@ -126,6 +129,13 @@ impl Facts {
             backup: self.backup.or(other.backup),
             monitoring: self.monitoring.or(other.monitoring),
             safeguards: self.safeguards.or(other.safeguards),
+        }
+    }
+
+    pub fn is_enterprise(&self) -> bool {
+        match self.version.value() {
+            Some(version) => version.contains("ent"),
+            None => self.names_enterprise && self.product.value() == Some(&Product::Vault),
         }
     }
 

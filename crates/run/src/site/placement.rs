@@ -2,11 +2,11 @@
 
 use super::config::{NodeConfig, address, host_name};
 use super::layout::Layout;
-use super::services::{is_kms_plugin, refuse_migration};
+use super::services::{is_kms_plugin, is_replaced_seal, refuse_migration};
 use vaultquake_cluster::hosts::lacks_namespaces;
 use vaultquake_cluster::netns::find_nft;
 use vaultquake_input::client_path::users_file;
-use vaultquake_input::read_server_config_texts;
+use vaultquake_input::{Hcl, read_server_config_texts};
 use vaultquake_model::error::Result;
 use vaultquake_model::{ConfigFile, FaultKind, InvariantId, NodeHost, Placement, Scenario, bail};
 
@@ -133,9 +133,14 @@ fn check_files(scenario: &Scenario, is_listed: bool) -> Result<()> {
         {
             bail!("`{name}` needs something outside the sandbox");
         }
+    }
+    let entries = configs.iter().flat_map(|config| &config.parsed).flat_map(Hcl::entries);
+    let kept = entries.filter(|entry| !is_replaced_seal(entry));
+    for option in kept.flat_map(|entry| entry.value.descendants().into_iter().chain([entry])) {
         let is_evaluated = option.value.text().is_some_and(|text| text.replace(' ', "").contains("{{Get"));
         if option.value.is_template() && !is_evaluated && !option.name().starts_with("tls_cipher") {
-            bail!("line {} has a placeholder; name the file that a server gets", option.line);
+            // The lines of a text inside another file are not those of that file.
+            bail!("`{}` has a placeholder (name the file that a server gets)", option.name());
         }
     }
     // One file that was written for a single machine says nothing about three hosts.

@@ -85,6 +85,7 @@ impl<'v> MissingRole<'v> {
         Facts {
             product: self.weighed(Fact::Read(self.product, self.task.location().clone()), true),
             version: version.or(by_variables(self.task).version),
+            names_enterprise: enterprise.value() == Some(&true),
             storage: storage.or(Fact::guessed("raft".to_owned(), usual)),
             seal: seal.or(Fact::guessed("shamir".to_owned(), usual)),
             restarts: Fact::guessed(true, usual),

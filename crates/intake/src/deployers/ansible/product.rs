@@ -23,11 +23,13 @@ pub fn installed(tasks: &[&Task]) -> Facts {
     }
     let mut products = Vec::new();
     let mut versions = Vec::new();
+    let mut names_enterprise = false;
     for task in tasks {
         for (release, is_guess) in releases(task) {
             let is_sure = task.runs == Truth::Yes && !is_guess;
             // An archive's address names the product, whichever version a variable puts into it.
             let names_product = task.runs == Truth::Yes && task.arguments.mentions("hashicorp.com/vault/");
+            names_enterprise |= release.is_enterprise && task.runs == Truth::Yes;
             products.push(task.fact(release.product, is_sure || names_product));
             if release.version.is_some() || task.module != Module::Download {
                 versions
@@ -36,7 +38,12 @@ pub fn installed(tasks: &[&Task]) -> Facts {
         }
     }
     let reason = "another task or host has another";
-    Facts { product: agreed(&products, reason), version: agreed(&versions, reason), ..Facts::default() }
+    Facts {
+        product: agreed(&products, reason),
+        version: agreed(&versions, reason),
+        names_enterprise,
+        ..Facts::default()
+    }
 }
 
 /// What the names of variables suggest.

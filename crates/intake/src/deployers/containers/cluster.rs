@@ -2,12 +2,12 @@
 
 use super::container::{Container, Stack};
 use super::server::ContainerServer;
-use super::{companions, route};
+use super::{companions, route, start_failures};
 use crate::deployed::Deployed;
 use crate::lists::{connected, extend_new, grouped};
 use crate::operations::Trigger;
 use crate::server::Node;
-use crate::{Fact, FileRole};
+use crate::{Fact, FileRole, Finding};
 use vaultquake_model::platform::{ComposeProject, Platform};
 
 pub fn deployed(stack: &Stack) -> Vec<Deployed> {
@@ -83,11 +83,14 @@ fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
     extend_new(&mut deployed.files, &stack.files);
     deployed.facts.product = common(members, |server| &server.container.image.release.product);
     deployed.facts.version = common(members, |server| &server.container.image.release.version);
+    deployed.facts.names_enterprise = first.image.release.names_enterprise;
     deployed.facts = deployed.facts.or(members[0].guessed_release());
     let restarts = members.iter().map(|server| &server.container.restarts);
     deployed.facts.restarts = restarts.min_by_key(|restarts| restarts.value()).cloned().unwrap_or_default();
     deployed.facts.nodes = count(members);
     deployed.findings.extend(members.iter().find_map(|server| server.dev_mode()));
+    deployed.findings.extend(for_all(members, start_failures::read_twice));
+    deployed.findings.extend(for_all(members, start_failures::volume_of_root));
     deployed.images = members.iter().map(|server| server.image()).collect();
     deployed.findings.extend(members.iter().find_map(|server| server.store_without_volume()));
     for server in members {
@@ -106,6 +109,14 @@ fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
         deployed.facts.seal = deployed.facts.seal.doubted("not every server gets that variable");
     }
     deployed
+}
+
+/// The finding of the first server that has it, with the places of all.
+fn for_all(members: &[&ContainerServer], check: fn(&ContainerServer) -> Option<Finding>) -> Option<Finding> {
+    let found: Vec<_> = members.iter().filter_map(|server| check(server)).collect();
+    let mut locations = Vec::new();
+    found.iter().for_each(|finding| extend_new(&mut locations, &finding.locations()));
+    Some(found.into_iter().next()?.at(locations))
 }
 
 /// A fact of the image, which is a guess unless all servers have it.

@@ -9,8 +9,8 @@ use crate::operations::Trigger;
 use crate::operations::duration;
 use crate::shell::{Text, Unset, Variables, file_name, has_gap, split};
 use crate::yaml_tree::Node;
-use crate::{Fact, FileRole, Source, TakenFile, Tree, UnreadFile};
-use std::path::PathBuf;
+use crate::{Fact, Facts, FileRole, Located, Source, TakenFile, Tree, UnreadFile};
+use std::path::{Path, PathBuf};
 use vaultquake_model::{RestartPolicy, Span};
 
 const SERVICES_MAX: usize = 200;
@@ -46,7 +46,14 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
                 .any(|key| service.at(key).is_some())
         });
     let services = project.document.entries_at("services");
-    let container = |(name, service): &(String, Node)| container(name, service, is_swarm, project, tree);
+    let example = project.as_in_example(tree);
+    let container = |(name, service): &(String, Node)| {
+        let mut container = container(name, service, is_swarm, project, tree);
+        if let Some((example, file)) = &example {
+            guess_release(&mut container, example, file, tree);
+        }
+        container
+    };
     let reason =
         "what it includes, extends or resets was not followed; give the output of `docker compose config`";
     Stack {
@@ -65,18 +72,45 @@ fn stack(project: &Project, tree: &Tree) -> Stack {
     }
 }
 
+/// Takes the release from the example of `.env`, where only the missing real file decides it.
+fn guess_release(container: &mut Container, example: &Project, file: &Path, tree: &Tree) {
+    if container.image.release.version.value().is_some() {
+        return;
+    }
+    let name = &container.names[0];
+    let Some(service) = example.document.get("services").and_then(|services| services.get(name)) else {
+        return;
+    };
+    let shown = with_image(name, service, example, tree).image.release;
+    let reason = format!("that is so with {}, and `.env` is missing", file.display());
+    let guess = Facts {
+        product: shown.product.value().map_or(Fact::Unknown, |product| Fact::guessed(*product, &reason)),
+        version: shown
+            .version
+            .value()
+            .map_or(Fact::Unknown, |version| Fact::guessed(version.clone(), &reason)),
+        ..shown
+    };
+    container.image.release = std::mem::take(&mut container.image.release).or(guess);
+}
+
 /// A path is relative to the file in which it stands.
 fn path_at(node: &Node, path: &str) -> PathBuf {
     folder(&node.location.file).join(path)
 }
 
-fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree: &Tree) -> Container {
+fn with_image(name: &str, service: &Node, project: &Project, tree: &Tree) -> Container {
     let image = Image::named(service.text("image").unwrap_or_default(), &service.location_of("image"));
     let mut container = Container::new(name, &service.location, image);
+    build(service, project, tree, &mut container);
+    container
+}
+
+fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree: &Tree) -> Container {
+    let mut container = with_image(name, service, project, tree);
     container.runs_as_root =
         matches!(service.text("user").and_then(|user| user.split(':').next()), Some("root" | "0"));
     container.names_user = service.get("user").is_some();
-    build(service, project, tree, &mut container);
     let words = |node: &Node| {
         node.as_text().map_or_else(|| node.items().iter().map(Node::plain_text).collect(), split)
     };
@@ -86,6 +120,7 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
     }
     if let Some(command) = service.get("command") {
         container.image.command = words(command);
+        container.command_location = Some(command.location.clone());
     }
     if let Some(folder) = service.text("working_dir") {
         container.image.machine.files.working_folder = folder.into();
@@ -196,7 +231,14 @@ fn mounts(service: &Node, project: &Project, tree: &Tree, container: &mut Contai
             Some(path) if path.starts_with(['.', '$']) || item.text("type") == Some("bind") => {
                 container.mount(Some(&path_at(item, path)), target(item), tree)
             }
-            Some(_) => container.mount(None, target(item), tree),
+            Some(name) => {
+                container.mount(None, target(item), tree);
+                if is_left_as_created(name, item, service, project, tree) {
+                    container
+                        .new_volumes
+                        .push(Located { value: target(item).into(), location: item.location.clone() });
+                }
+            }
         }
     }
     let tmpfs = service.one_or_list("tmpfs").iter();
@@ -220,6 +262,32 @@ fn mounts(service: &Node, project: &Project, tree: &Tree, container: &mut Contai
             }
         }
     }
+}
+
+/// Whether the engine creates this named volume, and nothing but the service's own command may change its
+/// owner.
+fn is_left_as_created(name: &str, item: &Node, service: &Node, project: &Project, tree: &Tree) -> bool {
+    let declared = project.document.get("volumes").and_then(|volumes| volumes.get(name));
+    let is_plain = declared.is_some_and(|volume| {
+        ["external", "driver_opts"].iter().all(|key| volume.get(key).is_none())
+            && volume.text("driver").is_none_or(|driver| driver == "local")
+    });
+    let mounts_it = |other: &&Node| {
+        let mut items = other.list("volumes").iter();
+        other.get("volumes_from").is_some()
+            || items.any(|item| {
+                item.text("source").or(item.as_text().and_then(|text| text.split(':').next())) == Some(name)
+            })
+    };
+    // With the option `U`, Podman gives the volume to the container's user.
+    let is_given_away =
+        item.as_text().and_then(|text| text.split(':').nth(2)).is_some_and(|options| options.contains('U'));
+    let may_change_owner =
+        |source: &Source| source.text.contains("chown") || source.text.contains("chmod 777");
+    is_plain
+        && !is_given_away
+        && project.services().filter(mounts_it).all(|other| std::ptr::eq(other, service))
+        && !tree.below(folder(&project.files[0])).any(may_change_owner)
 }
 
 fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {

@@ -32,6 +32,10 @@ pub struct Container {
     pub mounts: Vec<Mount>,
     /// Where each volume is mounted, by its name or its path on the host.
     pub volumes: BTreeMap<String, PathBuf>,
+    /// The paths of the named volumes that keep the owner which the engine gives them.
+    pub new_volumes: Vec<Located<PathBuf>>,
+    /// Where it replaces the command of its image.
+    pub command_location: Option<SourceLocation>,
     /// The value of `VAULT_LOCAL_CONFIG`.
     pub local_config: Option<Source>,
     pub replicas: Fact<u8>,
@@ -69,6 +73,8 @@ impl Container {
             image,
             mounts: Vec::new(),
             volumes: BTreeMap::new(),
+            new_volumes: Vec::new(),
+            command_location: None,
             local_config: None,
             replicas: Fact::Read(1, location.clone()),
             restarts: Fact::Unknown,

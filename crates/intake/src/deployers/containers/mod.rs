@@ -11,6 +11,7 @@ mod nomad;
 mod project;
 mod route;
 mod server;
+mod start_failures;
 #[cfg(test)]
 mod tests;
 

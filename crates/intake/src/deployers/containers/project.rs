@@ -5,7 +5,7 @@ use crate::lists::retain_distinct;
 use crate::shell::{UNKNOWN, Variables, stem};
 use crate::tree::has_extension;
 use crate::yaml_tree::{self, Node, Value};
-use crate::{Source, Tree};
+use crate::{Source, SourceLocation, Tree};
 use std::path::{Path, PathBuf};
 
 /// The limit for one project. It ends a cycle of `include` or `extends`.
@@ -22,6 +22,8 @@ pub struct Project {
     pub given_files: Vec<PathBuf>,
     /// Whether a file that it includes or extends is missing.
     pub is_incomplete: bool,
+    /// The example that stands in for a missing `.env`.
+    example: Option<PathBuf>,
 }
 
 pub fn folder(file: &Path) -> &Path {
@@ -78,30 +80,46 @@ impl Project {
     fn of(base: &Source, overriding: Option<&Source>, tree: &Tree) -> Self {
         let beside = |name: &str| tree.get(&folder(&base.file).join(name));
         let mut variables = Variables::default();
+        let mut example = None;
         if let Some(file) = beside(".env") {
             variables.load(&file.text);
-        } else if let Some(example) =
+        } else if let Some(file) =
             [".env.example", ".env.sample", ".env.template", ".env.dist"].into_iter().find_map(beside)
         {
             // The real file is not committed, and sets these.
-            variables.load(&example.text);
+            variables.load(&file.text);
             variables.values.values_mut().for_each(|value| *value = UNKNOWN.into());
+            example = Some(file.file.clone());
         }
-        variables.set("PWD", ".");
-        let document = Node::empty_map(&base.location(1));
         let given_files = [base].into_iter().chain(overriding).map(|source| source.file.clone()).collect();
+        let mut project = Self::merged(given_files, variables, tree);
+        project.files.extend(beside(".env").map(|file| file.file.clone()));
+        Self { example, ..project }
+    }
+
+    /// The project as it would be if the example of `.env` were the real file, and that example.
+    pub fn as_in_example(&self, tree: &Tree) -> Option<(Self, &Path)> {
+        let example = self.example.as_deref()?;
+        let mut variables = Variables::default();
+        variables.load(&tree.get(example)?.text);
+        Some((Self::merged(self.given_files.clone(), variables, tree), example))
+    }
+
+    fn merged(given_files: Vec<PathBuf>, mut variables: Variables, tree: &Tree) -> Self {
+        variables.set("PWD", ".");
+        let document = Node::empty_map(&SourceLocation { file: given_files[0].clone(), line: 1 });
         let mut project = Self {
             document,
             environment: None,
             variables,
             files: Vec::new(),
-            given_files,
+            given_files: given_files.clone(),
             is_incomplete: false,
+            example: None,
         };
-        for source in [base].into_iter().chain(overriding) {
-            project.add(&source.file, tree);
+        for file in &given_files {
+            project.add(file, tree);
         }
-        project.files.extend(beside(".env").map(|file| file.file.clone()));
         project
     }
 

@@ -203,11 +203,17 @@ impl<'c> ContainerServer<'c> {
         }
     }
 
-    pub fn store_without_volume(&self) -> Option<Finding> {
+    /// The folder of a store in the container, as it is written.
+    pub fn store_path(&self) -> Option<String> {
         let node = self.node.as_ref().filter(|node| node.is_raft() || node.storage.value == "file")?;
         let of_variable =
             if node.is_raft() { self.command.variable("RAFT_PATH").map(str::to_owned) } else { None };
-        let path = of_variable.or_else(|| Some(node.storage_option("path")?.value))?;
+        of_variable.or_else(|| Some(node.storage_option("path")?.value))
+    }
+
+    pub fn store_without_volume(&self) -> Option<Finding> {
+        let node = self.node.as_ref()?;
+        let path = self.store_path()?;
         let store = self.run.files.absolute(&path);
         let mounts = &self.container.mounts;
         let is_open = has_gap(&path) || mounts.iter().any(|mount| has_gap(&mount.target.to_string_lossy()));

@@ -65,7 +65,8 @@ fn variables_and_overrides_count() {
     assert_eq!(facts.version.known().unwrap(), "1.21.4");
     assert_eq!(facts.restarts.known(), Some(&false));
     assert_eq!(findings, []);
-    assert_eq!(three_with("", &[(".env.example", "TAG=1.21.4")]).facts.version, Fact::Unknown);
+    let of_example = three_with("", &[(".env.example", "TAG=1.21.4")]).facts.version;
+    assert!(matches!(of_example, Fact::Guessed(version, _) if version == "1.21.4"));
 }
 
 #[test]
@@ -203,4 +204,54 @@ fn two_releases_of_the_image_need_a_setting() {
         let code = images[0].failure(None, false).map(|finding| finding.code);
         assert_eq!(code == Some(Code::ImageNeedsCapability), fails, "{tag} {setting}");
     }
+}
+
+fn codes(compose: &str, files: &[(&str, &str)]) -> Vec<(&'static str, usize)> {
+    let found = one(&[&[("compose.yaml", compose), ("conf/a.hcl", RAFT)], files].concat()).findings;
+    let certain = found.iter().filter(|finding| finding.guesses.is_empty());
+    certain.map(|finding| (finding.code.name(), finding.locations()[0].line)).collect()
+}
+
+#[test]
+fn a_file_that_the_entrypoint_names_too_is_read_twice() {
+    let twice = THREE.replace("command: server", "command: server -config=/vault/config/a.hcl");
+    assert_eq!(codes(&twice, &[]), [("read-twice", 3)]);
+    let openbao =
+        twice.replace("hashicorp/vault", "openbao/openbao").replace("/vault/config", "/openbao/config");
+    assert_eq!(codes(&openbao.replace("/a.hcl", ""), &[]), [("read-twice", 3)]);
+    for sound in [
+        openbao,
+        twice.replace("command: server", "command: vault server"),
+        twice.replace("restart: always", "entrypoint: vault"),
+        twice.replace("/vault/config", "/etc/vault"),
+        twice.replace("hashicorp/", "bitnami/"),
+    ] {
+        assert_eq!(codes(&sound, &[]), [], "{sound}");
+    }
+}
+
+#[test]
+fn a_new_volume_outside_the_folders_of_the_image_belongs_to_root() {
+    let compose = "services:\n  a:\n    image: hashicorp/vault:1.21.4\n    command: server\n    \
+                   volumes: ['./conf:/vault/config', 'data:/vault/data']\nvolumes:\n  data:\n";
+    let moved = RAFT.replace("/vault/file", "/vault/data");
+    let config = ("conf/a.hcl", &*moved);
+    assert_eq!(codes(compose, &[config]), [("volume-not-writable", 5)]);
+    assert_eq!(codes(&compose.replace("/vault/data", "/vault/file"), &[]), []);
+    assert_eq!(codes(compose, &[config, ("setup.sh", "docker compose run a chown vault /vault/data")]), []);
+    for (old, new) in [
+        ("'data:", "'./data:"),
+        ("  data:\n", "  data: { external: true }\n"),
+        ("command: server", "entrypoint: vault server -config=/vault/config"),
+        ("services:\n", "services:\n  prepare: { image: busybox, volumes: ['data:/d'] }\n"),
+        ("hashicorp/", "bitnami/"),
+    ] {
+        assert_eq!(codes(&compose.replace(old, new), &[config]), [], "{new}");
+    }
+}
+
+#[test]
+fn an_image_without_a_version_still_shows_its_edition() {
+    let compose = THREE.replace("vault:${TAG:-1.20.0}", "vault-enterprise:latest");
+    assert!(one(&[("compose.yaml", &compose), ("conf/a.hcl", RAFT)]).facts.is_enterprise());
 }

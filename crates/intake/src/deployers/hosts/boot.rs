@@ -52,6 +52,7 @@ pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
     if !started.texts.is_empty() {
         deployed.configurations.clear();
         started.add_to(deployed);
+        deployed.findings.extend(started.read_twice(None));
     }
     let trigger = Located { value: Trigger::Once, location: script.location(1) };
     operations::read_container(&machine, "", trigger, None, &mut deployed.operations);

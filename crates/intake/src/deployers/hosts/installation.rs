@@ -50,6 +50,7 @@ fn facts(release: &Release, location: &SourceLocation) -> Facts {
     Facts {
         product: Fact::Read(release.product, location.clone()),
         version: release.full_version().map(version).unwrap_or_default(),
+        names_enterprise: release.is_enterprise,
         ..Facts::default()
     }
 }

@@ -5,10 +5,12 @@ use crate::server::{ServerText, mentions_stanza, shape};
 use crate::shell::{Certainty, Command, Shell, Text, has_gap, stem};
 use crate::template::{Variables, render};
 use crate::tree::has_extension;
-use crate::{Fact, FileRole, SHAMIR, release};
+use crate::{Code, Fact, FileRole, Finding, Harm, SHAMIR, SourceLocation, release};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use vaultquake_configcheck::listener_read_twice;
 use vaultquake_configcheck::options::all_types;
+use vaultquake_model::Product;
 
 #[derive(Default)]
 pub(crate) struct Started {
@@ -18,6 +20,8 @@ pub(crate) struct Started {
     pub paths: Vec<PathBuf>,
     pub variables: BTreeSet<String>,
     pub seal: Fact<String>,
+    /// The command and the listener, if two `-config` lead to its file.
+    doubled: Option<[SourceLocation; 2]>,
 }
 
 impl Started {
@@ -79,9 +83,12 @@ impl Started {
             ),
             _ => Fact::Unknown,
         };
+        let paths: Vec<_> = command.words.iter().enumerate().filter_map(value).collect();
         Self {
             texts: Vec::new(),
-            paths: command.words.iter().enumerate().filter_map(value).collect(),
+            doubled: doubled_listener(command, &paths, machine)
+                .map(|listener| [command.location.clone(), listener]),
+            paths,
             variables: release::VARIABLES
                 .into_iter()
                 .filter(|name| command.variable(name).is_some())
@@ -89,6 +96,16 @@ impl Started {
                 .collect(),
             seal,
         }
+    }
+
+    /// `written_at` is the place to change, if it is not that of the command.
+    pub fn read_twice(&self, written_at: Option<&SourceLocation>) -> Option<Finding> {
+        let [command, listener] = self.doubled.clone()?;
+        let what = "Two `-config` lead to the file with the listener, so the server binds its address twice and \
+                    does not start.";
+        let finding = Finding::of_harm(Code::ReadTwice, Harm::DoesNotStart, what);
+        let finding = finding.advising("Remove the `-config` that leads to the file again.");
+        Some(finding.at([written_at.cloned().unwrap_or(command), listener]))
     }
 
     pub fn add_to(&self, deployed: &mut Deployed) {
@@ -99,6 +116,18 @@ impl Started {
         self.texts.iter().for_each(|text| deployed.take(&text.source.file, FileRole::ServerConfiguration));
         deployed.add_configuration(&self.texts);
     }
+}
+
+fn doubled_listener(command: &Command, paths: &[PathBuf], machine: &Shell) -> Option<SourceLocation> {
+    // Two gaps look alike, and may stand for different paths.
+    if command.certainty == Certainty::Doubtful || paths.iter().any(|path| has_gap(&path.to_string_lossy())) {
+        return None;
+    }
+    let product = if command.program() == "bao" { Product::OpenBao } else { Product::Vault };
+    let mut files = machine.files.placed.iter().filter(|(_, text)| text.certainty == Certainty::Sure);
+    files.find_map(|(path, Text { source, .. })| {
+        Some(source.location(listener_read_twice(product, paths, path, &source.text)?))
+    })
 }
 
 pub(crate) fn is_configuration(path: &Path) -> bool {

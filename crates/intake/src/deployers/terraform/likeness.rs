@@ -74,7 +74,7 @@ fn of_variables(variables: &Value, fallback: &SourceLocation) -> Facts {
     for (name, product) in VERSIONS {
         if let Some(value) = variables.get(name)
             && let Some(version) =
-                release::of_text(product, &value.written()).and_then(|release| release.version)
+                release::of_text(product, &value.written()).and_then(|release| release.full_version())
         {
             facts.product = guess(product, name, &value, fallback);
             facts.version = guess(version, name, &value, fallback);

@@ -14,6 +14,7 @@ use sed::Sed;
 use shell::Command;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
+use vaultquake_configcheck::listener_read_twice;
 use vaultquake_input::shell::{file_name, is_shell};
 
 /// They change no file that they name.
@@ -38,6 +39,8 @@ pub struct Process<'r> {
     pub written: BTreeMap<PathBuf, Content>,
     /// The words after `server`.
     pub arguments: Vec<String>,
+    /// A file with a listener to which two `-config` lead.
+    pub read_twice: Option<PathBuf>,
     pub is_dev: bool,
     /// Whether the start command does something that is not understood, such as making a folder.
     pub does_more: bool,
@@ -67,6 +70,7 @@ impl<'r> Process<'r> {
             unset_placeholders: Vec::new(),
             written: BTreeMap::new(),
             arguments: Vec::new(),
+            read_twice: None,
             is_dev: false,
             does_more: false,
             is_started: false,
@@ -257,8 +261,8 @@ impl<'r> Process<'r> {
         self.is_started = true;
         self.arguments = arguments.to_vec();
         let mut paths = Vec::new();
+        let folder = format!("/{}/config", self.installation.product.name());
         if by_entry_point {
-            let folder = format!("/{}/config", self.installation.product.name());
             paths.extend(mounts::mounted(&self.installation, &folder).map(|_| folder.clone()));
             let mounts =
                 items(&self.installation.container.volume_mounts).iter().map(|it| it.mount_path.clone());
@@ -275,6 +279,7 @@ impl<'r> Process<'r> {
                 None => {}
             }
         }
+        let implied = paths.len();
         let mut arguments = arguments.iter();
         while let Some(argument) = arguments.next() {
             let flag = argument.trim_start_matches('-');
@@ -288,6 +293,11 @@ impl<'r> Process<'r> {
                 _ => {}
             }
         }
+        let mut named = paths[implied..].to_vec();
+        if by_entry_point && has_official_image(&self.installation) {
+            named.push(folder);
+        }
+        self.read_twice = self.find_read_twice(&named);
         for path in paths {
             match self.content(&path) {
                 _ if self.lacks(&path) => self.missing.push(path),
@@ -303,6 +313,21 @@ impl<'r> Process<'r> {
                 }
             }
         }
+    }
+
+    fn find_read_twice(&self, paths: &[String]) -> Option<PathBuf> {
+        let arguments: Vec<_> = paths.iter().map(|path| absolute(&self.installation, path)).collect();
+        let files_at = |path: &PathBuf| match self.content(&path.to_string_lossy()) {
+            Content::File(file) => vec![(path.clone(), file)],
+            Content::Folder(files) => {
+                files.into_iter().map(|(inner, file)| (path.join(inner), file)).collect()
+            }
+            _ => Vec::new(),
+        };
+        let (path, _) = arguments.iter().flat_map(files_at).find(|(path, file)| {
+            listener_read_twice(self.installation.product, &arguments, path, &file.text).is_some()
+        })?;
+        Some(path)
     }
 
     fn read(&mut self, file: File) {

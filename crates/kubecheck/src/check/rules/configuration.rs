@@ -34,6 +34,16 @@ pub fn files(server: &Server, checked: &mut Checked) {
                  server.volumeMounts",
             ));
     }
+    if let Some(path) = &process.read_twice {
+        checked
+            .error(Code::ReadTwice, server.set, "The server does not start")
+            .reason("it reads the file with its listener twice, and cannot bind that address again")
+            .seen(format!(
+                "two `-config` lead to {}, counting that of the image's entrypoint",
+                path.display()
+            ))
+            .fix(Fix::by_hand("remove the `-config` that leads to the file again"));
+    }
     let context = server.container.security_context.as_ref();
     let is_read_only = context.and_then(|context| context.read_only_root_filesystem) == Some(true);
     let mut written =

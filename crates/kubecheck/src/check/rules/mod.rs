@@ -19,7 +19,7 @@ pub use probes::{equivalent_request, is_ready_when_sealed};
 use super::finding::{Checked, Code, Fix};
 use super::server::Server;
 
-const ALL: [fn(&Server, &mut Checked); 38] = [
+const ALL: [fn(&Server, &mut Checked); 39] = [
     configuration::files,
     configuration::rules_of_check,
     configuration::placeholders,
@@ -49,6 +49,7 @@ const ALL: [fn(&Server, &mut Checked); 38] = [
     disruption::grace,
     placement::anti_affinity,
     placement::volumes,
+    placement::zones,
     pod_security::level,
     quotas::limit_ranges,
     quotas::quotas,

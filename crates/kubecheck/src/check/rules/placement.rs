@@ -1,7 +1,8 @@
-//! On which nodes the pods and their volumes are.
+//! On which nodes and in which zones the pods and their volumes are.
 
 use crate::check::finding::{Checked, Code, Fix, Severity};
 use crate::check::server::{Election, Server};
+use crate::check::zones::Zones;
 use crate::resources::{fulfils, items, labels, name, named, node_of};
 use k8s_openapi::api::core::v1::{
     Node, NodeSelectorTerm, PersistentVolume, PersistentVolumeClaim, PodAffinityTerm,
@@ -87,6 +88,35 @@ pub fn anti_affinity(server: &Server, checked: &mut Checked) {
             )
             .seen(format!("{nodes} usable nodes for {} servers", server.replicas()))
             .fix(Fix::by_hand("add a node before you drain one"));
+    }
+}
+
+pub fn zones(server: &Server, checked: &mut Checked) {
+    const WHAT: &str = "whether the cluster survives the loss of a zone";
+    let replicas = server.replicas();
+    let needed = match server.election() {
+        Election::Raft | Election::Unknown => replicas / 2 + 1,
+        Election::Lock | Election::None => 1,
+    };
+    if replicas <= needed {
+        return;
+    }
+    match server.zones() {
+        Zones::Limited { count, field } if replicas - replicas.div_ceil(count.into()) < needed => checked
+            .warn(Code::ZoneHoldsMajority, server.set, "The loss of one zone stops the cluster")
+            .reason(format!("one zone holds {} of the {replicas} servers", replicas.div_ceil(count.into())))
+            .seen(format!("{field} allows only {}", if count == 1 { "one zone" } else { "two zones" }))
+            .fix(Fix::by_hand(
+                "allow three zones of one region, and spread the pods over them; a volume usually stays in its \
+                 zone, so move one server at a time",
+            )),
+        Zones::OneEach | Zones::Spread { is_required: true } => {}
+        Zones::Spread { is_required: false } => {
+            checked.cannot_see(format!("{WHAT}, because the pods only prefer different zones"))
+        }
+        Zones::Limited { .. } | Zones::Open => {
+            checked.cannot_see(format!("{WHAT}, because nothing requires the pods to be in different zones"))
+        }
     }
 }
 

@@ -238,3 +238,34 @@ fn every_code_is_documented() {
         assert!(page.contains(&format!("| `{}` |", code.name())), "{}", code.name());
     }
 }
+
+#[test]
+fn a_zone_with_a_majority_is_a_risk_and_pods_without_a_spread_are_an_unknown() {
+    const ZONE: &str = "topology.kubernetes.io/zone";
+    let pinned = format!("nodeSelector: {{ {ZONE}: a }}\n      affinity:");
+    let allowing = |zones: &str| {
+        format!(
+            "affinity:\n        nodeAffinity: {{ requiredDuringSchedulingIgnoredDuringExecution: {{ \
+             nodeSelectorTerms: [{{ matchExpressions: [{{ key: {ZONE}, operator: In, values: [{zones}] }}] }}] }} }}"
+        )
+    };
+    expect(&[
+        (&[("affinity:", &pinned)], "risk zone-holds-majority"),
+        (&[("affinity:", &allowing("a, b"))], "risk zone-holds-majority"),
+        (&[("affinity:", &allowing("a, b, c"))], ""),
+    ]);
+    expect_unknown(&checked(&[]), "the loss of a zone");
+    let apart = checked(&[("kubernetes.io/hostname", ZONE)]);
+    assert!(apart.findings.is_empty() && !apart.unknown.concat().contains("zone"), "{apart:?}");
+}
+
+#[test]
+fn the_entrypoint_names_the_folder_of_the_configuration_itself() {
+    let of_vault = |start: &str| {
+        let edits = [("docker-entrypoint.sh bao server -config=/tmp/server.hcl", start)];
+        problems(&checked_text(&as_vault(&edits, "1.21.4")))
+    };
+    let flag = "server -config=/openbao/config/extraconfig-from-values.hcl";
+    assert!(of_vault(&format!("docker-entrypoint.sh {flag}")).contains("outage read-twice"));
+    assert!(!of_vault(&format!("docker-entrypoint.sh bao {flag}")).contains("read-twice"));
+}

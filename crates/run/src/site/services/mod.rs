@@ -17,7 +17,7 @@ mod telemetry;
 mod tests;
 
 pub(super) use seal::refuse_migration;
-pub(super) use stand_in_seal::is_kms_plugin;
+pub(super) use stand_in_seal::{is_kms_plugin, is_replaced_seal};
 
 use super::certificates::replace_inline;
 use super::config::NodeConfig;

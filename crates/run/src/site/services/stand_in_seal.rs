@@ -40,6 +40,12 @@ pub fn is_kms_plugin(option: &Attribute) -> bool {
         && option.blocks().iter().all(|block| block.kind("plugin").as_deref() == Some("kms"))
 }
 
+/// Whether the entry is a seal that [`replace`] replaces whole on every server.
+pub fn is_replaced_seal(entry: &Attribute) -> bool {
+    let is_replaced = |kind: String| IDENTITIES.iter().any(|(name, _)| *name == kind);
+    entry.name() == "seal" && entry.blocks().iter().all(|block| block.kind("seal").is_some_and(is_replaced))
+}
+
 /// The edit that removes an entry. In JSON another takes its place, so that the commas stay right.
 pub fn without(entry: &Attribute) -> (Range<usize>, String) {
     let nothing = if entry.form == Form::Json { "\"unused\": 0" } else { "" };
