@@ -58,6 +58,14 @@ pub fn describe(event: Event) -> Description {
             ("Storage away", "an outage of the storage", 0.25, Some(60.0), NewLeader, Fault)
         }
         Event::LeaderHung => ("Leader hangs", "a hung leader", 0.25, None, Failover, Fault),
+        Event::MachineLost => {
+            let per_month = Event::MACHINES_LOST_PER_MONTH;
+            ("Machine lost", "the loss of the leader's machine", per_month, None, Failover, Fault)
+        }
+        Event::PodDeleted => {
+            let per_month = Event::PODS_DELETED_PER_MONTH;
+            ("Pod deleted", "the deletion of the leader's pod", per_month, None, Failover, Fault)
+        }
         Event::KmsAway => {
             ("KMS away at a restart", "a restart without the KMS", 0.02, Some(600.0), NewLeader, Fault)
         }

@@ -13,6 +13,8 @@ pub enum Event {
     AuditBlocked,
     StorageAway,
     LeaderHung,
+    MachineLost,
+    PodDeleted,
     KmsAway,
     PowerLoss,
     RollingRestart,
@@ -34,17 +36,23 @@ pub enum Event {
 }
 
 impl Event {
+    /// The rates that assessments and nights assume on Kubernetes, unless the user states others.
+    pub const PODS_DELETED_PER_MONTH: f64 = 1.0;
+    pub const MACHINES_LOST_PER_MONTH: f64 = 0.1;
+
     /// Their drills show whether a change does harm, even where the assessment itself needs none.
     pub const GUARDS: [Self; 1] = [Self::LeaderSlow];
 
     /// Those that have a rate.
-    pub const ALL: [Self; 20] = [
+    pub const ALL: [Self; 22] = [
         Self::LeaderLost,
         Self::AllRestart,
         Self::NodeSealed,
         Self::AuditBlocked,
         Self::StorageAway,
         Self::LeaderHung,
+        Self::MachineLost,
+        Self::PodDeleted,
         Self::KmsAway,
         Self::PowerLoss,
         Self::RollingRestart,
@@ -70,6 +78,8 @@ impl Event {
             Self::AuditBlocked => "audit-blocked",
             Self::StorageAway => "storage-away",
             Self::LeaderHung => "leader-hung",
+            Self::MachineLost => "machine-lost",
+            Self::PodDeleted => "pod-deleted",
             Self::KmsAway => "kms-away",
             Self::PowerLoss => "power-loss",
             Self::RollingRestart => "rolling-restart",

@@ -59,6 +59,11 @@ impl RuntimeApi {
             Some(host) => host.address == address.ip() || host.names().contains(&address.ip().to_string()),
             None => cluster.node(node).is_some_and(|node| node.endpoint.address == address),
         };
+        self.server_at(is_own).await
+    }
+
+    /// The first server whose address fits.
+    pub async fn server_at(&self, is_own: impl Fn(SocketAddr) -> bool) -> Result<Option<BalancedServer>> {
         Ok(self.checks().await?.0.iter().find_map(|fields| {
             let status = fields.get("status")?;
             is_own(fields.get("addr")?.parse().ok()?).then_some(BalancedServer {

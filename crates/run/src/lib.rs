@@ -12,6 +12,7 @@ mod ledger;
 mod log_errors;
 mod monitoring;
 pub mod observe;
+mod pods;
 mod redact;
 pub mod runner;
 pub mod site;

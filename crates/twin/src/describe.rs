@@ -10,6 +10,7 @@ use super::ingress::Ingress;
 use super::non_voters;
 use super::origins::Origins;
 use super::product::TeamServer;
+use super::rates::faults_of_pods;
 use super::sources::Sources;
 use super::timing::{election_s, switch_s};
 use std::collections::BTreeSet;
@@ -322,6 +323,7 @@ impl<'d> Description<'d> {
         spec.promises = objectives(&deployment.promises);
         spec.failures_per_month =
             deployment.promises.events_per_month.get(&intake::Event::LeaderLost).copied();
+        spec.faults_per_month = faults_of_pods(deployment, spec.balancer.as_ref());
         spec.autopilot = match operations.autopilot() {
             Some(known) if storage.is_raft() => known.value.clone(),
             _ => Default::default(),

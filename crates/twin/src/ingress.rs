@@ -5,9 +5,11 @@ use super::equipment::Equipment;
 use super::hosts::{GivenFile, Owner};
 use super::stand_in;
 use vaultquake_configcheck::{replace_haproxy_secrets, replace_nginx_secrets};
-use vaultquake_input::client_path::{BalancerAddresses, ConfigError, balancer_config};
-use vaultquake_intake::{Balancer, BalancerProgram, Code, Deployment, HealthCheck, Route};
+use vaultquake_input::client_path::{BalancerAddresses, ConfigError, KubernetesService, balancer_config};
+use vaultquake_intake::{Balancer, BalancerProgram, Code, Deployment, HealthCheck, LeaderService, Route};
 use vaultquake_model::{BalancerKind, ConfigFile};
+
+const FOLLOWS_ENDPOINTS: &str = "follows the endpoints of the pods";
 
 pub enum Ingress {
     /// Clients find the leader themselves.
@@ -32,6 +34,7 @@ pub enum Ingress {
 impl Ingress {
     pub fn of(deployment: &Deployment, equipment: &Equipment) -> Self {
         let nodes = deployment.facts.node_count();
+        let pods = deployment.facts.pods.as_ref();
         let has = |code| deployment.findings.iter().any(|finding| finding.code == code);
         let never_passes = has(Code::BalancerCheckNeverPasses);
         // A rewritten file gets a check that fits, and so does the stand-in of a readiness probe.
@@ -46,7 +49,13 @@ impl Ingress {
                     .into(),
             ),
             Some(Route::Program(program)) => Self::of_program(*program, deployment, equipment),
-            Some(Route::Balanced { name, check }) if nodes > 1 || check.is_some() => {
+            Some(route @ Route::Balanced { name, check }) if nodes > 1 || check.is_some() => {
+                if let Some(pods) = pods.filter(|pods| pods.route.as_ref() == Some(route) && !never_passes) {
+                    let balances_requests = check.as_ref().is_some_and(|check| check.closes_connections);
+                    let text =
+                        stand_in::kubernetes_service(nodes, pods, false, check.as_ref(), balances_requests);
+                    return Self::stand_in(name, FOLLOWS_ENDPOINTS, text, equipment);
+                }
                 let rule = if check.is_some() {
                     "has the same health check"
                 } else {
@@ -60,20 +69,27 @@ impl Ingress {
                     equipment,
                 )
             }
-            Some(Route::Leader) if nodes > 1 => match &deployment.facts.leader_service {
-                Some(service) => {
-                    let rule = "follows what each node last said of its role";
-                    Self::stand_in(
-                        "the leader's service",
-                        rule,
-                        stand_in::leader_service(nodes, service),
-                        equipment,
-                    )
+            Some(Route::Leader) if nodes > 1 => match deployment.facts.leader_service.as_ref().zip(pods) {
+                Some((service, pods)) => {
+                    let LeaderService { readiness, balances_requests } = service;
+                    let text = stand_in::kubernetes_service(
+                        nodes,
+                        pods,
+                        true,
+                        readiness.as_ref(),
+                        *balances_requests,
+                    );
+                    Self::stand_in("the leader's service", FOLLOWS_ENDPOINTS, text, equipment)
                 }
                 None => Self::AssumedService,
             },
             _ => Self::Direct,
         }
+    }
+
+    /// `None` unless this is the stand-in for one.
+    pub fn kubernetes_service(&self) -> Option<KubernetesService> {
+        if let Self::StandIn { text, .. } = self { KubernetesService::of_stand_in(text) } else { None }
     }
 
     fn of_program(program: BalancerProgram, deployment: &Deployment, equipment: &Equipment) -> Self {

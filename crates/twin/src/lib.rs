@@ -25,6 +25,7 @@ mod placeholders;
 mod product;
 #[cfg(test)]
 mod product_tests;
+mod rates;
 #[cfg(test)]
 mod shape_tests;
 mod sites;

@@ -1,7 +1,7 @@
 //! Writes the HAProxy that stands in for a balancer that cannot run here.
 
-use vaultquake_input::client_path::{FIXED_CHECK_MARK, STAND_IN_MARK};
-use vaultquake_intake::{CheckProtocol, HealthCheck, LeaderService};
+use vaultquake_input::client_path::{FIXED_CHECK_MARK, KubernetesService, ReadinessProbe, STAND_IN_MARK};
+use vaultquake_intake::{CheckProtocol, HealthCheck, Pods};
 use vaultquake_model::Span;
 
 /// It does not retry, as the balancers of the clouds do not. Its first checks come soon, so that a drill can
@@ -27,23 +27,26 @@ pub fn following_the_leader(nodes: u8) -> String {
     )
 }
 
-/// A node that says that it does not lead gets no new connection. One that says nothing keeps its state until
-/// its readiness probe has failed.
-pub fn leader_service(nodes: u8, service: &LeaderService) -> String {
-    let states = ["standby", "performancestandby", "sealed", "uninit", "haunhealthy", "removed"];
-    let query = states.map(|state| format!("{state}code=404")).join("&");
-    let mode = if service.balances_requests { "http" } else { "tcp" };
-    let (interval, fall) = service.readiness.as_ref().map_or((1_000, 1_000_000), |probe| {
-        (probe.interval.0.as_millis().clamp(100, 86_400_000), probe.unhealthy_after.clamp(1, 10_000))
+/// It has no health check, because the run tells it the endpoints. `readiness` is `None` if the service also
+/// has the pods that are not ready.
+pub fn kubernetes_service(
+    nodes: u8,
+    pods: &Pods,
+    selects_active: bool,
+    readiness: Option<&HealthCheck>,
+    balances_requests: bool,
+) -> String {
+    let readiness = readiness.map(|check| ReadinessProbe {
+        path: (check.protocol != CheckProtocol::Tcp).then(|| uri(&check.path)),
+        initial_delay: pods.initial_delay,
+        period: check.interval,
+        timeout: check.timeout,
+        failures: check.unhealthy_after,
+        successes: check.healthy_after,
     });
-    format!(
-        "{STAND_IN_MARK}{HEAD}listen nodes
-  mode {mode}
-  option httpchk GET /v1/sys/health?{query}
-  http-check disable-on-404
-  server-template n {nodes} - check inter 1s fastinter {interval}ms fall {fall} rise 1
-"
-    )
+    let service = KubernetesService { selects_active, readiness, pre_stop: pods.pre_stop }.to_comment();
+    let mode = if balances_requests { "http" } else { "tcp" };
+    format!("{STAND_IN_MARK}\n{service}{HEAD}listen nodes\n  mode {mode}\n  server-template n {nodes} -\n")
 }
 
 /// Without a check, every node gets requests. The check has the protocol of the nodes, unless it `is_fixed`.

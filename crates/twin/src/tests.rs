@@ -476,3 +476,22 @@ fn a_renewed_token_outlasts_the_election_of_the_twin() {
         .collect();
     assert_eq!(ttls[..5], [38, 38, 20, 20, 6].map(Span::from_secs));
 }
+
+#[test]
+fn the_twin_of_a_chart_has_the_events_of_pods_at_their_own_rates() {
+    let values = "server:\n  image: { repository: hashicorp/vault, tag: 1.21.4 }\n  \
+                  ha: { enabled: true, raft: { enabled: true } }\n";
+    let sheet = format!("{SHEET}events_per_month: {{ leader-lost: 2, pod-deleted: 5 }}\n");
+    let team = Team(tempfile::tempdir().unwrap()).with("values.yaml", values).with("vaultquake.yaml", &sheet);
+    let twin = team.twin().unwrap();
+    for (name, per_month) in [("process-killed", 2.0), ("pod-evicted", 5.0), ("node-lost", 0.1)] {
+        let scenario = planned(&twin, &format!("kubernetes/{name}")).unwrap();
+        assert_eq!(scenario.blueprint.assumed_failures_per_month, per_month, "{name}");
+        let balanced = scenario.load.iter().filter(|load| load.route == Route::balancer());
+        assert_eq!(balanced.count(), 2, "{name}");
+        assert!(scenario.expect.iter().any(|id| id.starts_with("write.service:balancer.")), "{name}");
+    }
+    assert!(planned_on(SuiteBackend::Docker, &twin, "kubernetes/node-lost").is_err());
+    assert!(planned(&twin, "kubernetes/node-drained").is_err());
+    assert!(planned(&Team::usual("").twin().unwrap(), "kubernetes/node-lost").is_err());
+}

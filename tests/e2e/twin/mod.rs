@@ -1,6 +1,7 @@
 //! `--like`: a team's files, balancer, data and promises in one cluster.
 
 mod pairs;
+mod pods;
 pub mod team;
 mod upgrade_plan;
 
@@ -34,6 +35,9 @@ pub fn run_all(group: &mut Group) {
         group.trial("leaves_no_data_after_a_kill", has_namespaces, |()| killed()),
         group.trial("has_its_non_voters", has_namespaces, |()| non_voters()),
         group.trial("is_sealed_and_restored_with_auto_unseal", has_namespaces, |()| auto_unseal()),
+        group.trial("pods_restart_a_dead_process", has_namespaces, |()| pods::replaced_at_once("kill")),
+        group.trial("pods_are_replaced_if_deleted", has_namespaces, |()| pods::replaced_at_once("evict")),
+        group.trial("pods_of_a_lost_machine_get_requests", has_namespaces, |()| pods::lost_machine()),
         group.trial("is_kept_by_up", has_namespaces, |()| kept_by_up()),
     ];
     group.share_machine(trials);

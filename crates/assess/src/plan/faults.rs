@@ -5,10 +5,12 @@
 
 use super::choice::{Choice, Fault, at, healed_after, node, step};
 use super::{DrillSetting, storage, upkeep};
+use vaultquake_input::client_path::KubernetesService;
 use vaultquake_intake::{AuditDevice, Code, Deployment, Event, Route, Unsealer, share_a_folder};
 use vaultquake_model::{
     Between, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, Workload,
 };
+use vaultquake_twin::Ingress;
 use vaultquake_twin::timing::{election_s, switch_s};
 
 /// A longer fault would take too much of the time limit.
@@ -114,7 +116,7 @@ pub fn choose(event: Event, deployment: &Deployment, setting: &DrillSetting) -> 
 /// The choice for an event, whatever its rate is.
 pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -> Choice {
     use Choice::{Impossible, NotNeeded};
-    use FaultKind::{FillAudit, FillData, Isolate, Kill, Pause, PowerLoss, Restart, Seal};
+    use FaultKind::{Evict, FillAudit, FillData, Isolate, Kill, LoseHost, Pause, PowerLoss, Restart, Seal};
     let Timing { election_s, balancer_s, client_patience_s, start_limit_s, tight_probe_s } = setting.timing;
     let is_raft = storage(deployment).is_raft();
     let is_single = deployment.facts.voter_count() == 1;
@@ -127,6 +129,7 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -
     // Otherwise every run would meet the balancer's checks at the same moment.
     let jitter = Span::from_secs((balancer_s / 4).clamp(1, JITTER_MAX_S));
     let failover = |step: Step| held(Step { jitter, ..step }, failover_s);
+    let service = Ingress::of(deployment, &setting.equipment).kubernetes_service();
     let lacks_hosts = setting.equipment.lacks_namespaces.as_ref();
     let no_small_disk = if setting.equipment.is_root {
         None
@@ -135,7 +138,16 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -
     };
 
     Choice::Run(match event {
-        Event::NodeSealed | Event::Partition | Event::FollowerLost | Event::SlowLink | Event::LeaderSlow
+        Event::MachineLost | Event::PodDeleted if service.is_none() => {
+            return NotNeeded("no service of Kubernetes leads to the nodes of the drills");
+        }
+        Event::NodeSealed
+        | Event::Partition
+        | Event::FollowerLost
+        | Event::SlowLink
+        | Event::LeaderSlow
+        | Event::MachineLost
+        | Event::PodDeleted
             if is_single =>
         {
             let has_others = deployment.facts.node_count() > 1;
@@ -147,6 +159,14 @@ pub fn of_event(event: Event, deployment: &Deployment, setting: &DrillSetting) -
         Event::LeaderLost => failover(step(Kill, Target::Leader)),
         Event::LeaderHung => {
             held(Step { jitter, ..step(Pause, Target::Leader) }, failover_s.max(tight_probe_s))
+        }
+        Event::MachineLost => held(
+            step(LoseHost, Target::Leader),
+            failover_s.max(KubernetesService::NODE_GRACE.0.as_secs() + 15),
+        ),
+        Event::PodDeleted => {
+            let pre_stop_s = service.map_or(0, |service| service.pre_stop.0.as_secs());
+            held(step(Evict, Target::Leader), pre_stop_s + failover_s)
         }
         Event::ZoneLost => match deployment.facts.nodes_in_largest_zone() {
             None => return NotNeeded("the zones are not known"),

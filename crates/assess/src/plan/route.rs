@@ -113,6 +113,8 @@ impl<'d> ClientRoute<'d> {
 mod tests {
     use crate::plan::Plan;
     use crate::testing::{HAPROXY, RAFT, equipped, variant, variant_on};
+    use vaultquake_input::client_path::KubernetesService;
+    use vaultquake_intake::Event;
 
     fn plan(route: &str) -> Plan {
         variant(&[RAFT, ("vaultquake.yaml", &format!("route: {route}"))]).plan
@@ -151,6 +153,18 @@ mod tests {
         assert!(stand_in("check: https").contains("check-ssl"));
     }
 
+    fn events_of_pods(plan: &Plan) -> usize {
+        plan.drills
+            .iter()
+            .filter(|drill| matches!(drill.event, Event::PodDeleted | Event::MachineLost))
+            .count()
+    }
+
+    #[test]
+    fn only_a_service_of_kubernetes_has_the_events_of_pods() {
+        assert_eq!(events_of_pods(&plan("{ check: none }")), 0);
+    }
+
     #[test]
     fn a_service_of_a_chart_drops_a_dead_pod_only_if_it_waits_for_readiness() {
         for (is_of_leader, publishes) in [(true, true), (true, false), (false, true), (false, false)] {
@@ -160,12 +174,14 @@ mod tests {
                  ingress: {{ enabled: true, activeService: {is_of_leader} }}\n  \
                  service: {{ publishNotReadyAddresses: {publishes} }}\n"
             );
-            let files = variant(&[("values.yaml", &values)]).plan.files;
-            let (_, text) = files.iter().find(|(name, _)| name.ends_with("stand-in.cfg")).unwrap();
-            assert_eq!(
-                (text.contains("disable-on-404"), text.contains("fall 2 ")),
-                (is_of_leader, !publishes)
-            );
+            let plan = variant(&[("values.yaml", &values)]).plan;
+            let (_, text) = plan.files.iter().find(|(name, _)| name.ends_with("stand-in.cfg")).unwrap();
+            let service = KubernetesService::of_stand_in(text).unwrap();
+            let probe = service.readiness.map(|probe| (probe.failures, probe.initial_delay.0.as_secs()));
+            assert_eq!(service.selects_active, is_of_leader);
+            assert_eq!(probe, (!publishes).then_some((2, 5)));
+            assert_eq!(service.pre_stop.0.as_secs(), 5);
+            assert_eq!(events_of_pods(&plan), 2);
         }
     }
 }

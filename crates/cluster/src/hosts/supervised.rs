@@ -17,6 +17,8 @@ pub struct Supervised {
     pub restarting: tokio::sync::Mutex<()>,
     pub failed_probe: AtomicBool,
     pub stays_down: AtomicBool,
+    /// The supervisor is lost with it, so no probe restarts the server.
+    pub is_machine_lost: AtomicBool,
 }
 
 impl Supervised {
@@ -32,6 +34,7 @@ impl Supervised {
             restarting: Default::default(),
             failed_probe: Default::default(),
             stays_down: Default::default(),
+            is_machine_lost: Default::default(),
         }
     }
 

@@ -162,6 +162,7 @@ fn plan_for(cluster: &TwinOfRun, mut suite: LoadedSuite, is_built_in: bool) -> R
     let product = options.server.product();
     if is_built_in {
         suite.keep_to(product);
+        suite.add_events(&twin.spec().faults_per_month)?;
     }
     if options.to.is_some() || is_built_in && (twin.is_whole() || product != Product::OpenBao) {
         suite.upgrade_from(&options.server.server, product, options.to.clone());

@@ -12,9 +12,14 @@ use std::time::Duration;
 use vaultquake_configcheck::Release;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{
-    Group, LeftOut, LeftOutFor, NightHistory, Product, Suite, SuiteItem, SuitePolicy, UpgradePair, bail,
+    FaultKind, Group, LeftOut, LeftOutFor, NightHistory, Product, Suite, SuiteItem, SuitePolicy, UpgradePair,
+    bail,
 };
-use vaultquake_scenario::{estimated_duration, load_suite_and_policy};
+use vaultquake_scenario::{estimated_duration, find_named, load_suite_and_policy};
+
+/// The built-in scenario of each fault that can be an event of its own.
+const OF_EVENTS: [(FaultKind, &str); 2] =
+    [(FaultKind::Evict, "kubernetes/pod-evicted"), (FaultKind::LoseHost, "kubernetes/node-lost")];
 
 /// The night for which the rotation and the seeds are determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -142,6 +147,20 @@ impl LoadedSuite {
         for (item, _) in self.groups.iter_mut().flatten() {
             item.server.take_if(|server| !server.starts_with(product.name()));
         }
+    }
+
+    /// Measures each fault that has a rate once a night, after the benchmark.
+    pub fn add_events(&mut self, faults_per_month: &[(FaultKind, f64)]) -> Result<()> {
+        let happens = |kind| faults_per_month.iter().any(|(other, rate)| *other == kind && *rate > 0.0);
+        let names = OF_EVENTS.iter().filter(|(kind, _)| happens(*kind)).map(|(_, name)| PathBuf::from(name));
+        let names: Vec<_> = names.collect();
+        let Some(benchmark) = self.suite.groups.first().filter(|_| !names.is_empty()) else { return Ok(()) };
+        let scenarios = find_named(&names)?;
+        let group =
+            Group { name: "kubernetes".into(), scenarios, repeat: 1, a_night: None, ..benchmark.clone() };
+        self.groups.insert(1, items(&group, &[])?);
+        self.suite.groups.insert(1, group);
+        Ok(())
     }
 
     pub fn plan(self, night: Night, shard: Option<Shard>) -> Result<Plan> {
@@ -304,6 +323,16 @@ pub(super) mod tests {
             "{items}"
         );
         assert_eq!(plan.spare.len(), plan.left_out.len());
+    }
+
+    #[test]
+    fn a_night_measures_the_events_that_have_a_rate() {
+        let mut suite = NIGHTLY.clone();
+        suite.add_events(&[(FaultKind::Evict, 0.0), (FaultKind::LoseHost, 0.1)]).unwrap();
+        let plan = suite.in_night(Night { number: 1, first_seed: 1 });
+        let added = plan.tonight.iter().filter(|entry| entry.item.group == "kubernetes");
+        assert_eq!(added.map(|entry| &*entry.item.scenario).collect::<Vec<_>>(), ["node-lost"]);
+        assert_eq!(plan.suite.groups[0].name, "benchmark");
     }
 
     #[test]

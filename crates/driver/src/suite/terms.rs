@@ -58,6 +58,7 @@ pub fn terms(
         failures_per_month: scenarios
             .first()
             .map_or(1.0, |scenario| scenario.blueprint.assumed_failures_per_month),
+        faults_per_month: twin.spec().faults_per_month.clone(),
         benchmark: plan.suite.groups.first().map(|group| group.name.clone()).unwrap_or_default(),
         accepted,
         unpromised_latencies,

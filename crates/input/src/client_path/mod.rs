@@ -9,6 +9,7 @@
 mod agent;
 mod haproxy;
 mod haproxy_sections;
+mod kubernetes_service;
 mod nginx;
 mod nginx_directives;
 mod nginx_route;
@@ -21,6 +22,7 @@ pub use agent::{
     agent_config,
 };
 pub use haproxy_sections::{HaproxyLine, Section, Sections};
+pub use kubernetes_service::{KubernetesService, ReadinessProbe};
 pub use nginx_directives::Directive;
 pub use nginx_route::NginxRoute;
 pub use rewritten::{

@@ -123,7 +123,7 @@ fn supervised(server: &Server, workload: &Node, container: &Node) -> ServerProce
             process.skip(&holder.location_of(key), key);
         }
     }
-    let untested = "the pods' scheduling, resource limits, sidecars and `preStop` hook";
+    let untested = "the pods' scheduling, resource limits, sidecars and the commands of their `preStop` hook";
     process.note(FileDifference::minor("The servers ran without Kubernetes.", untested));
     process
 }

@@ -3,7 +3,7 @@
 use super::objects::{is_unevaluated, kind, may_be_in, name, namespace, referred};
 use crate::deployed::Deployed;
 use crate::yaml_tree::Node;
-use crate::{CheckProtocol, Code, Fact, FileRole, Finding, Harm, HealthCheck, LeaderService, Route};
+use crate::{CheckProtocol, Code, Fact, FileRole, Finding, Harm, HealthCheck, LeaderService, Pods, Route};
 use k8s_openapi::api::core::v1::{Probe, Service};
 use serde_json::json;
 use vaultquake_kubecheck::check::{Server, equivalent_request};
@@ -83,7 +83,19 @@ pub fn add<'o>(
             Fact::guessed(route.clone(), "no ingress or load balancer shows which service clients use")
         }),
     };
+    deployed.facts.pods = Some(pods(server, deployed.facts.route.value().cloned()));
     routed.iter().map(|way| way.ingress).collect()
+}
+
+fn pods(server: &Server, route: Option<Route>) -> Pods {
+    let span = |seconds: i64| Span::from_secs(seconds.clamp(0, 86_400).unsigned_abs());
+    let delay_s = server.container.readiness_probe.as_ref().and_then(|probe| probe.initial_delay_seconds);
+    let sleep_s = server.pre_stop_sleep_s().unwrap_or(0);
+    Pods {
+        route,
+        initial_delay: span(delay_s.unwrap_or(0).into()),
+        pre_stop: span(sleep_s.min(server.grace_s())),
+    }
 }
 
 /// The charts point their routes at the leader's service even if that is turned off.

@@ -46,6 +46,7 @@ pub fn facts(file: SheetEntry) -> Result<Facts> {
         restarts: stated(file, "restarts", SheetEntry::flag)?,
         route: stated(file, "route", route)?,
         leader_service: None,
+        pods: None,
         reported_options: None,
         audit: stated(file, "audit", audit)?,
         backup: stated(file, "backup_every", |entry| match entry.written().as_str() {

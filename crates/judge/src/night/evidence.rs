@@ -5,8 +5,8 @@ use crate::disruption::{Disruption, Meter};
 use crate::verdict::{Cause, Validity};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    AcceptedCheck, ChartData, Entry, Event, FailOn, FindingKey, FindingKind, LoadRow, NightHistory,
-    Objective, Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
+    AcceptedCheck, ChartData, Entry, Event, FailOn, FaultKind, FindingKey, FindingKind, LoadRow,
+    NightHistory, Objective, Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
     needs_the_whole_machine,
 };
 
@@ -26,6 +26,8 @@ pub struct NightEvidence {
     /// it.
     pub are_promises_own: bool,
     pub failures_per_month: f64,
+    /// The faults that are events of their own, with their rates.
+    pub faults_per_month: Vec<(FaultKind, f64)>,
     /// The name of the suite's first group.
     pub benchmark: String,
     pub runs: Vec<NightRun>,

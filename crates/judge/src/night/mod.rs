@@ -2,6 +2,8 @@
 
 mod allowance;
 mod benchmark;
+mod budget;
+mod costs;
 mod decision;
 mod evidence;
 mod findings;
@@ -58,7 +60,7 @@ impl NightEvidence {
             findings: Vec::new(),
             changes: against.map_or(since_last_night, |settings| self.changes_from(settings)),
             benchmarks: night.items.iter().filter_map(|item| benchmark::compare(night, item)).collect(),
-            costs: night.items.iter().filter_map(|item| promises::cost(night, item)).collect(),
+            costs: night.items.iter().filter_map(|item| costs::cost(night, item)).collect(),
             earlier_nights: self.history.nights,
             last_night_at: self.history.items.values().map(|item| item.last_run).max(),
             measures: measures::measures(night),

@@ -3,14 +3,16 @@
 //! The runs that expect a promise decide it. If none does, those of the benchmark do, because other scenarios
 //! break promises on purpose. A promise of availability is about a month, so it is judged as an error budget.
 
+use super::budget::spend;
+use super::costs::budget_of;
 use super::evidence::{ItemRuns, Measured, Night};
 use super::observations::NightObservation;
 use crate::compare::metrics::direction;
 use std::collections::BTreeMap;
 use vaultquake_model::PromiseStatus::{self, Holds, Missed, Undecided, Untested};
 use vaultquake_model::{
-    Direction, ERROR_BUDGET_ROW, ErrorBudget, FaultCost, Objective, ObjectiveId, ObjectiveRow, PromiseRow,
-    Unit, Verdict, counted, needs_the_whole_machine,
+    Direction, Objective, ObjectiveId, ObjectiveRow, PromiseRow, Unit, Verdict, counted,
+    needs_the_whole_machine,
 };
 
 /// These are about an event that a benchmark need not have. Every run that has it and expects the service to
@@ -32,47 +34,6 @@ pub(super) struct JudgedPromise {
 pub(super) struct ScenarioRecord {
     pub misses: Vec<NightObservation>,
     pub kept: usize,
-}
-
-fn budget_of(promise: &Objective) -> Option<ErrorBudget> {
-    let is_budget = promise.id == ObjectiveId::Availability.name() && promise.target.unit == Unit::Percent;
-    if is_budget { Some(ErrorBudget { target_percent: promise.target.value }) } else { None }
-}
-
-fn mean_cost_s<'n>(runs: impl Iterator<Item = &'n Measured>) -> Option<f64> {
-    let costs: Vec<f64> = runs.filter_map(|run| Some(run.cost.as_ref()?.1.seconds)).collect();
-    if costs.is_empty() { None } else { Some(costs.iter().sum::<f64>() / costs.len() as f64) }
-}
-
-/// A run without a verdict counts if it costs more than the others or its outage did not end. A cheap one may
-/// have had no fault.
-fn charged<'n>(item: &ItemRuns<'n>) -> Vec<&'n Measured> {
-    let usual_s = mean_cost_s(item.decided()).unwrap_or(f64::INFINITY);
-    let is_charged = |run: &&Measured| {
-        run.cost.as_ref().is_some_and(|(_, cost)| {
-            run.result.verdict != Verdict::Inconclusive || cost.lasting_share > 0.0 || cost.seconds > usual_s
-        })
-    };
-    item.runs.iter().flat_map(|run| &run.measured).filter(is_charged).collect()
-}
-
-/// A month loses the sum of its outages, so a rare long one counts: this is the mean.
-pub(super) fn cost(night: &Night, item: &ItemRuns) -> Option<FaultCost> {
-    let runs = charged(item);
-    let costs: Vec<_> = runs.iter().filter_map(|run| run.cost.as_ref()).collect();
-    let cost_s = mean_cost_s(runs.iter().copied())?;
-    Some(FaultCost {
-        item: item.name.clone(),
-        route: costs.first()?.0.clone(),
-        cost_s,
-        is_lower_bound: costs.iter().any(|(_, cost)| cost.lasting_share > 0.0),
-        allowed_per_month: night
-            .evidence
-            .promises
-            .iter()
-            .find_map(budget_of)
-            .and_then(|budget| budget.allows(cost_s)),
-    })
 }
 
 pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
@@ -236,65 +197,4 @@ fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> Str
         note.extend(worst.cause().map(|cause| format!(": {cause}")));
     }
     note
-}
-
-/// Charges the month with the costliest fault of the benchmark.
-fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
-    let benchmark = || night.items.iter().filter(|item| item.is_benchmark);
-    let costs = benchmark().filter_map(|item| Some((item, cost(night, item)?)));
-    let Some((item, costliest)) = costs.max_by(|(_, a), (_, b)| a.cost_s.total_cmp(&b.cost_s)) else {
-        return;
-    };
-    let failures = night.evidence.failures_per_month;
-    let cost_s = costliest.cost_s;
-    let allowed = budget.allows(cost_s).map_or("any number".into(), |count| count.floor().to_string());
-    promise.measured = Some(ErrorBudget::availability_percent(cost_s * failures));
-    promise.note = format!(
-        "on average, {} costs {cost_s:.1} s; {} % allows {allowed} a month, and this figure assumes {failures}",
-        item.item.scenario, budget.target_percent
-    );
-    let is_spent = cost_s * failures > budget.month_s();
-    let uncertainty = if is_spent {
-        let is_certain = benchmark().any(|item| {
-            let calm_s = mean_cost_s(item.decided().filter(|run| !run.is_overloaded));
-            calm_s.is_some_and(|calm_s| calm_s * failures > budget.month_s())
-        });
-        if is_certain {
-            None
-        } else {
-            Some("that rests on runs without a verdict, or on an overloaded machine".to_owned())
-        }
-    } else {
-        benchmark()
-            .find_map(unknown_cost)
-            .or_else(|| night.items.iter().find_map(|item| unbounded_cost(night, item)))
-    };
-    promise.status = match uncertainty {
-        Some(uncertainty) => {
-            promise.note += &format!("; but {uncertainty}");
-            Undecided
-        }
-        None if is_spent => Missed,
-        None => Holds,
-    };
-}
-
-fn unknown_cost(item: &ItemRuns) -> Option<String> {
-    let uncertainties =
-        item.decided().map(|run| run.result.objectives.iter().find(|row| row.id == ERROR_BUDGET_ROW));
-    let uncertainties: Vec<_> = uncertainties.collect::<Option<_>>()?;
-    Some(format!(
-        "in {}, {}",
-        item.item.scenario,
-        uncertainties.first().map_or("no run gave a result", |row| &row.note)
-    ))
-}
-
-/// Such a fault can spend any budget, however rare it is.
-fn unbounded_cost(night: &Night, item: &ItemRuns) -> Option<String> {
-    let has_failed = item.decided().any(|run| run.result.verdict == Verdict::Fail);
-    if !cost(night, item)?.is_lower_bound || !item.is_benchmark && !has_failed {
-        return None;
-    }
-    Some(format!("in {}, requests failed for as long as the fault lasted", item.item.scenario))
 }

@@ -300,6 +300,34 @@ fn availability_is_what_the_faults_leave_of_the_budget() {
 }
 
 #[test]
+fn each_event_of_pods_is_charged_at_its_own_rate() {
+    use vaultquake_model::FaultKind::{Evict, LoseHost};
+    let of_kind =
+        |name, kind, seconds| edited(runs(name, &[seconds]), |run| run.result.faults[0].kind = kind);
+    let judged = |machines_per_month, lasting_share| {
+        let mut nights = Nights::new();
+        let lost = edited(of_kind("lost", LoseHost, 40.0), |run| {
+            run.cost.as_mut().unwrap().1.lasting_share = lasting_share
+        });
+        nights.evidence.faults_per_month = vec![(Evict, 4.0), (LoseHost, machines_per_month)];
+        nights.evidence.runs = [runs(BENCHMARK, &[11.0]), of_kind("evicted", Evict, 2.0), lost].concat();
+        nights.evidence.judge(&nights.suite).promises.remove(1)
+    };
+    let kept = judged(0.5, 0.0);
+    let percent = vaultquake_model::ErrorBudget::availability_percent(11.0 + 4.0 * 2.0 + 0.5 * 40.0);
+    assert_eq!((kept.status, kept.measured), (PromiseStatus::Holds, Some(percent)));
+    assert!(kept.note.ends_with("it adds 4 of evicted at 2.0 s; it adds 0.5 of lost at 40.0 s"), "{kept:?}");
+    assert_eq!(judged(6.1, 0.0).status, PromiseStatus::Missed);
+    assert_eq!(judged(0.5, 0.5).status, PromiseStatus::Undecided);
+    assert_eq!(judged(0.0, 0.5).status, PromiseStatus::Holds);
+
+    let mut nights = Nights::new();
+    nights.evidence.faults_per_month = vec![(Evict, 4.0)];
+    let unmeasured = nights.expect(runs(BENCHMARK, &[11.0]), Pass, &[]).promises.remove(1);
+    assert!(unmeasured.note.ends_with("it lacks `evict`, which no run has measured"), "{unmeasured:?}");
+}
+
+#[test]
 fn nights_without_verdicts_never_pass() {
     let mut nights = Nights::new();
     let blank = || edited(runs(OTHER, &[9.0]), invalidate);

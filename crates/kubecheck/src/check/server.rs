@@ -237,6 +237,22 @@ impl<'s> Server<'s> {
         is_known
     }
 
+    pub fn grace_s(&self) -> i64 {
+        self.pod_spec().termination_grace_period_seconds.unwrap_or(30)
+    }
+
+    /// How long the `preStop` hook sleeps before the server gets its signal.
+    pub fn pre_stop_sleep_s(&self) -> Option<i64> {
+        let hook = self.container.lifecycle.as_ref()?.pre_stop.as_ref()?;
+        let command = hook.exec.as_ref().map(|exec| items(&exec.command).join(" ")).unwrap_or_default();
+        // A sleep after the signal only waits for the end.
+        let before_signal = command.split("kill").next().unwrap_or_default();
+        let by_command = before_signal
+            .split_once("sleep ")
+            .and_then(|(_, rest)| rest.split([' ', ';', '&', '\n', 's']).next()?.parse().ok());
+        hook.sleep.as_ref().map(|it| it.seconds).or(by_command)
+    }
+
     /// Whether other containers may listen, label or prepare files for the server.
     pub fn has_sidecars(&self) -> bool {
         self.pod_spec().containers.len() > 1 || !items(&self.pod_spec().init_containers).is_empty()

@@ -53,7 +53,7 @@ pub static LOSE_HOST: Descriptor = Descriptor {
     name: "lose-host",
     description: "\
         Ends the host of the node, as if its power were cut, with the hook `lose-host`. Healed by the hook \
-        `heal-host`, and by starting and unsealing the node. Only on an attached cluster.",
+        `heal-host`, and by starting and unsealing the node. Only on an attached cluster, or on the twin of pods.",
     example: "lose-host: leader",
     done: "without its host",
     targets: &allowed_targets::ONE_NODE,

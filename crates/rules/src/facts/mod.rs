@@ -13,7 +13,7 @@ mod sheet;
 pub use audit::{AuditDevice, may_share_a_disk, share_a_folder};
 pub use fact::Fact;
 pub use name::FactName;
-pub use route::{BalancerProgram, CheckProtocol, HealthCheck, LeaderService, Route};
+pub use route::{BalancerProgram, CheckProtocol, HealthCheck, LeaderService, Pods, Route};
 pub use safeguard::{Safeguard, Safeguards};
 pub use sheet::{Basis, SheetRow, guess_about, open_questions};
 
@@ -50,6 +50,8 @@ pub struct Facts {
     pub route: Fact<Route>,
     /// What [`Route::Leader`] means, if the files have such a service of Kubernetes.
     pub leader_service: Option<LeaderService>,
+    /// Present if the servers run on Kubernetes.
+    pub pods: Option<Pods>,
     pub audit: Fact<Vec<Located<AuditDevice>>>,
     pub backup: Fact<Backup>,
     pub monitoring: Fact<Monitoring>,
@@ -117,6 +119,7 @@ impl Facts {
             restarts: self.restarts.or(other.restarts),
             route: self.route.or(other.route),
             leader_service: self.leader_service.or(other.leader_service),
+            pods: self.pods.or(other.pods),
             audit: match (self.audit, other.audit.value()) {
                 // A statement that confirms the devices keeps what the files show of their folders.
                 (Fact::Stated(devices, location), Some(found))

@@ -31,6 +31,17 @@ pub struct LeaderService {
     pub balances_requests: bool,
 }
 
+/// What decides when the pods of the servers enter and leave the endpoints of a service.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Pods {
+    /// The route that their services give. A statement can replace it as the route of the deployment.
+    pub route: Option<Route>,
+    /// From the start of a container until its first readiness probe.
+    pub initial_delay: Span,
+    /// From the deletion of a pod until its server is stopped.
+    pub pre_stop: Span,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BalancerProgram {
     Haproxy,

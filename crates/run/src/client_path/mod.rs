@@ -129,6 +129,11 @@ impl RunningPath {
         self.balancers.first()?.api.clone()
     }
 
+    /// Present if a balancer stands in for a service of Kubernetes.
+    pub(crate) fn pods_of_nodes(&self) -> Option<Arc<crate::pods::Pods>> {
+        self.balancers.iter().find_map(|balancer| balancer.pods.clone())
+    }
+
     async fn start_client(
         &mut self,
         client: &RunningClient,

@@ -46,6 +46,7 @@ mod downgrade_guard;
 mod evict;
 mod expiry;
 mod force_restore;
+mod in_pod;
 mod isolate;
 mod key_rotation;
 mod kms;
@@ -77,6 +78,7 @@ mod upgrade;
 pub(crate) use applications::ApplicationTargets;
 pub(crate) use corrupt::DamageChecks;
 pub(crate) use force_restore::OtherCluster;
+pub(crate) use in_pod::{Kubelet, OF_PODS};
 pub use resolve_target::{TargetError, resolve};
 pub use seal::STANDBYS_CANNOT;
 

@@ -73,6 +73,10 @@ impl FaultContext {
                 () = replaced => continue,
                 Some(probe) = until_failure(node, &server, pid != first, probed), if pid.is_some() => probe,
             };
+            if server.is_machine_lost.load(Ordering::Relaxed) {
+                probed.failure = None;
+                continue;
+            }
             if self.cluster.pid(id) != pid {
                 continue;
             }

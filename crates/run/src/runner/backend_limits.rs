@@ -2,8 +2,9 @@
 
 use super::storage_setup::{self, Nodes};
 use super::{RunError, disk_setup, host_setup, membership};
-use crate::fault::of_step;
+use crate::fault::{OF_PODS, of_step};
 use vaultquake_cluster::backend::{Ability, capabilities};
+use vaultquake_input::client_path::KubernetesService;
 use vaultquake_model::{FaultKind, Route, Scenario, SealKind, Server, SuiteBackend, Workload};
 
 pub(super) fn refuse_unsupported(scenario: &Scenario, server: &Server, nodes: Nodes) -> Result<(), RunError> {
@@ -67,7 +68,8 @@ fn lacking_ability(backend: SuiteBackend, scenario: &Scenario) -> Option<String>
 }
 
 pub fn first_lacking(scenario: &Scenario, lacks: impl Fn(Ability) -> Option<String>) -> Option<String> {
-    scenario.possible_steps().find_map(|step| {
+    let has_pods = KubernetesService::of_scenario(scenario).is_some();
+    scenario.possible_steps().filter(|step| !(has_pods && OF_PODS.contains(&step.fault))).find_map(|step| {
         let mut needs = of_step(&step).needs().into_iter();
         needs.find_map(|ability| {
             Some(format!("`{}` needs to {}: {}", step.fault, ability.name(), lacks(ability)?))
@@ -108,8 +110,9 @@ fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), Run
         Nodes::Containers => "docker",
         Nodes::Attached => "attach",
     };
-    let fault =
-        [FaultKind::MigrateSeal, FaultKind::ForceRestore].into_iter().find(|kind| scenario.has_fault(*kind));
+    let of_pods = OF_PODS.into_iter().filter(|_| KubernetesService::of_scenario(scenario).is_some());
+    let mut of_processes = [FaultKind::MigrateSeal, FaultKind::ForceRestore].into_iter().chain(of_pods);
+    let fault = of_processes.find(|kind| scenario.has_fault(*kind));
     let what = match fault {
         Some(fault) => format!("`{fault}` needs nodes that are processes; use --backend process"),
         None if backend == "attach" && scenario.has_workload(Workload::DatabaseStaticCreds) => {

@@ -441,6 +441,7 @@ impl Run<'_> {
                 pods: path.pods.clone(),
                 recorded: path.recorded.clone(),
                 haproxy: path.haproxy(),
+                kubelet: path.pods_of_nodes().map(|pods| crate::fault::Kubelet::new(pods, scenario)),
                 ends_at_failure: scenario.deployment.rehearsal.is_some(),
                 damage_checks: DamageChecks::expected_by(scenario),
                 other_cluster: self.testbed.origin.other_cluster().cloned(),

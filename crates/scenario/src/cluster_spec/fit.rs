@@ -1,9 +1,10 @@
 //! Gives a scenario the parts of a described cluster, and the time that this cluster needs.
 
-use super::{ClusterData, ClusterSpec, Voters, route};
+use super::{ClusterData, ClusterSpec, Voters, kubernetes, route};
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use std::time::Duration;
+use vaultquake_input::client_path::KubernetesService;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     Autopilot, Blueprint, Credential, FaultKind, FileDifference, InvariantId, NodeId, Objective, ObjectiveId,
@@ -129,6 +130,9 @@ pub(crate) fn fit_scenario(cluster: &ClusterSpec, scenario: &mut Scenario, is_bu
         bail!("it is about a failover, and the cluster has one voter, from which no non-voter can take over");
     }
     if let Some(balancer) = &cluster.balancer {
+        if is_built_in && KubernetesService::of_balancer(balancer).is_some() {
+            kubernetes::use_service_of_twin(scenario);
+        }
         route::send_load_through(balancer, scenario, is_built_in);
     }
     if is_built_in && cluster.config.as_ref().is_some_and(|config| config.seal_kind().opens_itself()) {
@@ -180,7 +184,9 @@ fn promise(cluster: &ClusterSpec, scenario: &mut Scenario, is_built_in: bool) {
             objective.source = Objective::DEFAULT_SOURCE.into();
         }
     }
-    if let Some(failures) = cluster.failures_per_month {
+    let is_only_fault = |kind| matches!(&scenario.timeline[..], [step] if step.fault == kind);
+    let own_rate = cluster.faults_per_month.iter().find(|(kind, _)| is_only_fault(*kind));
+    if let Some(failures) = own_rate.map(|(_, rate)| *rate).or(cluster.failures_per_month) {
         scenario.blueprint.assumed_failures_per_month = failures;
     }
     let mut limits = cluster.promises.clone();

@@ -5,14 +5,15 @@
 //! any other mistake.
 
 mod fit;
+mod kubernetes;
 mod route;
 
 pub(crate) use fit::{fit_blueprint, fit_scenario};
 
 use std::path::PathBuf;
 use vaultquake_model::{
-    AuditDevice, Autopilot, BalancerKind, Bound, Comparison, Fill, NodeHost, NodeId, Objective, ServerConfig,
-    Span, StatedSites, TrafficSource, TwinSettings, Unit,
+    AuditDevice, Autopilot, BalancerKind, Bound, Comparison, FaultKind, Fill, NodeHost, NodeId, Objective,
+    ServerConfig, Span, StatedSites, TrafficSource, TwinSettings, Unit,
 };
 
 /// A part that is absent is left to the scenario.
@@ -49,6 +50,8 @@ pub struct ClusterSpec {
     pub promises: Vec<Objective>,
     /// How often the leader is lost.
     pub failures_per_month: Option<f64>,
+    /// The faults that are events of their own, with their rates.
+    pub faults_per_month: Vec<(FaultKind, f64)>,
 }
 
 impl ClusterSpec {

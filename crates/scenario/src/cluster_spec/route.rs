@@ -9,13 +9,13 @@ use vaultquake_model::{
 };
 
 /// The reads and the writes a second through the balancer. They show an outage of 100 ms.
-const BALANCED_RATE: f64 = 15.0;
+pub(super) const BALANCED_RATE: f64 = 15.0;
 /// The same for a built-in scenario that limits no outage, so that more runs of a night share a small
 /// machine.
 const LOW_BALANCED_RATE: f64 = 5.0;
 /// The reads that a line still sends to the nodes during faults, so that a small machine carries five of
 /// them.
-const DIRECT_READS_MAX: f64 = 30.0;
+pub(super) const DIRECT_READS_MAX: f64 = 30.0;
 const DIRECT_WRITES_MIN: f64 = 10.0;
 /// A built-in scenario is sized for two cores, so its routes share a high rate. Each keeps the samples that a
 /// percentile needs.

@@ -218,18 +218,8 @@ pub fn old_revisions(server: &Server, checked: &mut Checked) {
 
 /// The charts sleep before they stop the server, so that services forget the pod first.
 pub fn grace(server: &Server, checked: &mut Checked) {
-    let grace_s = server.pod_spec().termination_grace_period_seconds.unwrap_or(30);
-    let Some(hook) = server.container.lifecycle.as_ref().and_then(|it| it.pre_stop.as_ref()) else { return };
-    let command = hook.exec.as_ref().map(|exec| items(&exec.command).join(" ")).unwrap_or_default();
-    // A sleep after the signal only waits for the end.
-    let before_signal = command.split("kill").next().unwrap_or_default();
-    let by_command = before_signal
-        .split_once("sleep ")
-        .and_then(|(_, rest)| rest.split([' ', ';', '&', '\n', 's']).next()?.parse().ok());
-    let Some(sleep_s) = hook.sleep.as_ref().map(|it| it.seconds).or(by_command).filter(|it| *it >= grace_s)
-    else {
-        return;
-    };
+    let grace_s = server.grace_s();
+    let Some(sleep_s) = server.pre_stop_sleep_s().filter(|it| *it >= grace_s) else { return };
     checked
         .error(Code::GraceTooShort, server.set, "A leader is killed before it can hand over")
         .reason(

@@ -92,7 +92,7 @@ pub(super) async fn start(
     }
     let service = Node { id: NodeId::new(&balancer.id), endpoint: way.endpoint };
     let api = if balancer.kind.is_nginx() { None } else { Some(hosting.api()) };
-    Ok((Running { process, api, _relays: relays, _name_servers: name_servers }, service))
+    Ok((Running { process, api, _relays: relays, pods: None, _tasks: name_servers }, service))
 }
 
 fn is_a_node(nodes: &HostedNodes, name: &String) -> bool {

@@ -5,12 +5,16 @@ use super::running::Running;
 use crate::client_path::process::{Process, command_of};
 use crate::client_path::setting::{ClientEnvironment, Trust};
 use crate::haproxy::{Checks, RuntimeApi};
+use crate::pods::Pods;
 use crate::redact::Redactor;
 use std::time::{Duration, Instant};
+use tokio::task::JoinSet;
 use vaultquake_client::{Client, DefaultHeaders, Endpoint};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::ports;
-use vaultquake_input::client_path::{BalancerAddresses, FIXED_CHECK_MARK, balancer_config};
+use vaultquake_input::client_path::{
+    BalancerAddresses, FIXED_CHECK_MARK, KubernetesService, balancer_config,
+};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Balancer, bail};
 
@@ -49,7 +53,8 @@ pub(super) async fn start(
     };
     let mut config =
         balancer_config(&balancer.kind, &at).map_err(|error| format!("{}; {}", error.reason, error.help))?;
-    if setting.scenario.timeline.iter().any(|step| step.controls_balancer()) {
+    let of_kubernetes = KubernetesService::of_balancer(&balancer.kind);
+    if of_kubernetes.is_some() || setting.scenario.timeline.iter().any(|step| step.controls_balancer()) {
         config.text = config.text.replacen(" level user", " level admin", 1);
     }
     let api = RuntimeApi { host: None, socket: stats, backend: None };
@@ -71,6 +76,13 @@ pub(super) async fn start(
     if !is_nginx {
         wait(&mut process, CHECKED_WITHIN, || all_checked(&api)).await?;
     }
+    let mut tasks = JoinSet::new();
+    let pods = match of_kubernetes {
+        Some(service) => {
+            Some(Pods::start(service, setting.nodes, api.clone(), setting.journal.clone(), &mut tasks).await?)
+        }
+        None => None,
+    };
     let scheme = if config.has_tls { "https" } else { "http" };
     let mut service = trust.service(&balancer.id, &format!("{scheme}://{listen}"))?;
     if at.nodes_need_certificate {
@@ -94,7 +106,8 @@ pub(super) async fn start(
             process,
             api: if is_nginx { None } else { Some(api) },
             _relays: Vec::new(),
-            _name_servers: Default::default(),
+            pods,
+            _tasks: tasks,
         },
         service,
     ))

@@ -5,7 +5,8 @@ use super::membership::{DeadVoters, wait_until_whole};
 use super::{Progress, Stop, StopReason};
 use crate::client_path::{PodStarter, Recorded};
 use crate::fault::{
-    Applied, DamageChecks, Fault, FaultContext, Injected, OtherCluster, TargetError, for_run, resolve,
+    Applied, DamageChecks, Fault, FaultContext, Injected, Kubelet, OtherCluster, TargetError, for_run,
+    resolve,
 };
 use rand::rngs::ChaCha12Rng;
 use rand::{RngExt, SeedableRng};
@@ -31,6 +32,8 @@ pub struct Timeline {
     pub damage_checks: DamageChecks,
     pub other_cluster: Option<Arc<OtherCluster>>,
     pub haproxy: Option<crate::haproxy::RuntimeApi>,
+    /// Present if the nodes stand for pods.
+    pub kubelet: Option<Kubelet>,
     /// Whether the run ends when a step fails, as an operator's upgrade would.
     pub ends_at_failure: bool,
     /// The maximum time for the cluster to recover before the next node of an `each`, or before a step that
@@ -292,6 +295,10 @@ impl Timeline {
             self.haproxy.clone(),
             self.recorded.targets(),
         );
+        let fault = match &self.kubelet {
+            Some(kubelet) => kubelet.fault(step, fault),
+            None => fault,
+        };
         let held_request = tokio::select! {
             biased;
             held = self.recorded.wait_for(step) => held,

@@ -26,6 +26,7 @@ fn timeline(faults: Arc<FaultContext>) -> Arc<Timeline> {
         damage_checks: DamageChecks::default(),
         other_cluster: None,
         haproxy: None,
+        kubelet: None,
         ends_at_failure: false,
     })
 }
