@@ -36,6 +36,7 @@ pub use evidence::application::*;
 pub use evidence::certificate::*;
 pub use evidence::client_delivery::*;
 pub use evidence::crash_log::*;
+pub use evidence::credential_life::*;
 pub use evidence::damage::*;
 pub use evidence::file_scan::*;
 pub use evidence::foreign_response::*;

@@ -84,7 +84,7 @@ fn runs(plan: &PlanSummary, names_max: usize) -> String {
 
 /// One line for each cause. Runs of other nights are only counted.
 fn left_out(all: &[LeftOut], names_max: usize) -> Block {
-    each(crate::suite::by_reason(all), |(reason, left)| {
+    each(by_reason(all), |(reason, left)| {
         let heading = format!("Not run, {}: {}", reason.words(), left.len());
         if reason == LeftOutFor::Rotation {
             return Line.text(Muted.text(heading));
@@ -93,6 +93,14 @@ fn left_out(all: &[LeftOut], names_max: usize) -> Block {
             each(by_cause(&left, names_max), |line| Hanging.text(with_code(&line, Format::Terminal)));
         group![Line.text(Strong.text(heading)), indented(2, causes)]
     })
+}
+
+/// Grouped by reason. Reasons that somebody can change come first.
+pub(crate) fn by_reason(left_out: &[LeftOut]) -> Vec<(LeftOutFor, Vec<&LeftOut>)> {
+    use LeftOutFor::{Budget, Interrupted, NotReached, Rotation, Skipped, Unsupported};
+    let reasons = [Budget, Skipped, Interrupted, NotReached, Unsupported, Rotation];
+    let with = |reason| left_out.iter().filter(|left| left.reason == reason).collect::<Vec<_>>();
+    reasons.map(|reason| (reason, with(reason))).into_iter().filter(|(_, left)| !left.is_empty()).collect()
 }
 
 /// Names the scenarios that share a cause, and that cause once.

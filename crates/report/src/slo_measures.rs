@@ -19,7 +19,8 @@ pub(crate) fn summary(measures: &NightMeasures) -> Option<Block> {
     }
     if let Some(availability) = measures.availability_percent {
         let failures = three_digits(measures.failures_per_month);
-        sentences.push(format!("With {failures} a month, availability is {}.", percent(availability)));
+        sentences
+            .push(format!("With {failures} of them a month, availability is {}.", percent(availability)));
     }
     if let Some((p50, p99)) = measures.read_p50_us.zip(measures.read_p99_us) {
         sentences.push(format!(

@@ -8,7 +8,7 @@ use crate::document::Style::{Badge, Muted, Plain};
 use crate::document::{
     self, Block, Format, Layout, Span, Table, Text, banner, each, group, icon, indented, list, more, row,
 };
-use crate::plan::{NAMES_MAX, by_cause};
+use crate::plan::{NAMES_MAX, by_cause, by_reason};
 use crate::styled_labels::badge;
 use crate::{labels, number_format, result_rows, slo, summary_sentence};
 use std::fmt::Write;
@@ -139,14 +139,6 @@ fn headline(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> S
     let mut parts = vec![counts(report, shards)];
     parts.extend(slo.into_iter().flat_map(slo::reservations));
     format!("{}: {news}{}", gravest(report, slo).1, parts.join("; "))
-}
-
-/// Grouped by reason. Reasons that somebody can change come first.
-pub(crate) fn by_reason(left_out: &[LeftOut]) -> Vec<(LeftOutFor, Vec<&LeftOut>)> {
-    use LeftOutFor::{Budget, Interrupted, NotReached, Rotation, Skipped, Unsupported};
-    let reasons = [Budget, Skipped, Interrupted, NotReached, Unsupported, Rotation];
-    let with = |reason| left_out.iter().filter(|left| left.reason == reason).collect::<Vec<_>>();
-    reasons.map(|reason| (reason, with(reason))).into_iter().filter(|(_, left)| !left.is_empty()).collect()
 }
 
 /// Short GitHub-flavoured Markdown: the headline, a table, and the scenarios that did not run. It always fits

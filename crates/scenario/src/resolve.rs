@@ -143,7 +143,7 @@ fn check(
     if let Some((cluster, blueprint)) = cluster.zip(blueprint.as_mut()) {
         fit_blueprint(checker, cluster, raw, blueprint);
     }
-    let stated_sites = sites::read(checker, raw, cluster);
+    let stated_sites = sites::read(checker, raw, cluster.and_then(|cluster| cluster.sites.as_ref()));
     if let Some(Some(stated)) = &stated_sites {
         sites::resolve_targets(checker, raw, stated);
     }

@@ -1,5 +1,5 @@
-//! Availability, failover time and read latency as the benchmark has measured them, whether or not anybody has
-//! promised them.
+//! Availability, failover time and read latency as the benchmark has measured them, whether or not anybody
+//! has promised them.
 
 use super::evidence::{Measured, Night};
 use super::promises;

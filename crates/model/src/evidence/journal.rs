@@ -3,9 +3,9 @@
 
 use crate::{
     ActionEnded, AlertForm, AlertState, AuditRead, ComparisonDetails, ConfigurationChange, Credential,
-    DelayMs, Distance, FaultKind, Impairment, LinkFault, LoadedRule, LogsRead, NodeAnswered, NodeDifference,
-    NodeEnded, NodeId, Phase, PlaintextSearch, ProbeWhen, RecoveryFailure, ResourceFault, Role, ServerDefect,
-    SettingsRead, SnapshotFirst, Target,
+    CredentialAction, DelayMs, Distance, EndRule, FaultKind, Impairment, LinkFault, LoadedRule, LogsRead,
+    NodeAnswered, NodeDifference, NodeEnded, NodeId, Phase, PlaintextSearch, ProbeWhen, RecoveryFailure,
+    ResourceFault, Role, ServerDefect, SettingsRead, SnapshotFirst, Target,
 };
 use serde::{Deserialize, Serialize};
 
@@ -15,39 +15,6 @@ pub struct Entry {
     pub t_ms: f64,
     #[serde(flatten)]
     pub event: Event,
-}
-
-/// What ends a credential apart from its time to live.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum EndRule {
-    #[default]
-    LeftAlone,
-    /// It is renewed as long as possible, but cannot live longer than this.
-    RenewedUntil { max_ttl_ms: f64 },
-    /// It is renewed for a while and then no longer.
-    Renewed,
-    /// It ends after this number of uses.
-    Uses(u32),
-    /// It ends when this subject is revoked, which may be the credential itself.
-    RevokedWith(String),
-    /// It must survive the revocation of this subject.
-    Survives(String),
-}
-
-impl EndRule {
-    fn is_left_alone(&self) -> bool {
-        *self == EndRule::LeftAlone
-    }
-}
-
-/// An action on a credential.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "snake_case")]
-pub enum CredentialAction {
-    Renew,
-    Use,
-    Revoke,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

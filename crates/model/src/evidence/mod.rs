@@ -4,6 +4,7 @@ pub(crate) mod application;
 pub(crate) mod certificate;
 pub(crate) mod client_delivery;
 pub(crate) mod crash_log;
+pub(crate) mod credential_life;
 pub(crate) mod damage;
 pub(crate) mod file_scan;
 pub(crate) mod foreign_response;

@@ -1,6 +1,6 @@
 //! What the distances between sites were in a run, and what they cost the clients.
 
-use crate::Sites;
+use crate::{Distance, Sites};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -11,24 +11,6 @@ pub struct SiteResults {
     /// Measured after the recovery. Empty if the run did not get so far.
     pub distances_at_end: Vec<Distance>,
     pub latencies: Vec<SiteLatency>,
-}
-
-/// The round trip from one site to the nodes of another.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Distance {
-    pub sender: Sender,
-    pub from: String,
-    pub to: String,
-    pub requested_ms: f64,
-    /// The median of what was measured.
-    pub reached_ms: f64,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum Sender {
-    Nodes,
-    Clients,
 }
 
 /// The successful requests of one load in one period, while the leader was in one site.

@@ -1,6 +1,6 @@
 //! Nodes that do not vote, stay dead or join during a run, and autopilot's configuration.
 
-use crate::{NodeId, Scenario, Span, counted};
+use crate::{NodeId, Span, counted};
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -26,28 +26,6 @@ impl Membership {
             .map(|number| NodeId(format!("n{number}")))
             .filter(|id| self.non_voters.contains(id))
             .collect()
-    }
-}
-
-#[doc(hidden)]
-impl Scenario {
-    pub fn non_voters(&self) -> &[NodeId] {
-        &self.deployment.membership.non_voters
-    }
-
-    /// Whether the node counts for the quorum, and may lead.
-    pub fn votes(&self, node: &NodeId) -> bool {
-        !self.non_voters().contains(node)
-    }
-
-    /// Of the nodes that form the cluster.
-    pub fn voter_count(&self) -> u8 {
-        self.blueprint.nodes.saturating_sub(self.non_voters().len() as u8)
-    }
-
-    /// Such as `3 nodes`, or `3 voters and 2 non-voters`.
-    pub fn describe_nodes(&self) -> String {
-        describe_nodes(self.blueprint.nodes, self.non_voters().len() as u8)
     }
 }
 

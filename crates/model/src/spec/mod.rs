@@ -23,6 +23,7 @@ pub(crate) mod request;
 pub(crate) mod route;
 pub(crate) mod rule_extras;
 pub(crate) mod scenario;
+mod scenario_shape;
 pub(crate) mod server_config;
 pub(crate) mod service_level;
 pub(crate) mod sites;

@@ -1,6 +1,6 @@
 //! Where the nodes and the clients of a cluster are, and how far these sites are apart.
 
-use crate::{Impairment, LinkMap, NodeId, Party, Scenario, Span};
+use crate::{Impairment, LinkMap, NodeId, Party, Span};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -86,19 +86,6 @@ impl Sites {
         let apart =
             if shortest == longest { longest.to_string() } else { format!("{shortest} to {longest}") };
         format!("{} and {last}, {apart} apart, with the clients in {}", sites.join(", "), self.clients)
-    }
-}
-
-impl Scenario {
-    /// The site from which a line of the load is sent. `None` if the cluster has no sites.
-    pub fn site_of_load(&self, load: usize) -> Option<&str> {
-        let sites = self.deployment.sites.as_ref()?;
-        let own_site = self.load_options(load).and_then(|options| options.from.as_deref());
-        Some(own_site.unwrap_or(&sites.clients))
-    }
-
-    pub fn has_clients_in_several_sites(&self) -> bool {
-        self.deployment.load.iter().any(|options| options.from.is_some())
     }
 }
 

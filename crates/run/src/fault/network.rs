@@ -119,8 +119,8 @@ fn parts(parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
 }
 
-/// Sets the state of the network, on top of the distances between its sites, and writes to the journal when it
-/// took effect. Returns that time on the run's clock.
+/// Sets the state of the network, on top of the distances between its sites, and writes to the journal when
+/// it took effect. Returns that time on the run's clock.
 async fn set(
     journal: &Journal,
     id: &str,

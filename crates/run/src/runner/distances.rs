@@ -229,8 +229,7 @@ mod tests {
     #[tokio::test]
     async fn a_delay_that_is_not_in_force_is_an_error() {
         let node = Scripted::start(|_, _| Some((200, json!({})))).await;
-        let mut links = ScriptedLinks::default();
-        links.obeys = Some(0);
+        let links = ScriptedLinks { obeys: Some(0), ..Default::default() };
         let (context, _folder) = networked(&[&node, &node], Arc::new(links));
         let mut scenario = RunBuilder::new().build().info.scenario;
         let stated = StatedSites::from_json(&json!({ "east": "n1", "west": "n2", "round_trip": "20ms" }));

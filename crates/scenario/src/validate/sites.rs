@@ -1,7 +1,6 @@
 //! Checks the sites of a scenario, and resolves their names in targets and loads.
 
 use super::members;
-use crate::cluster_spec::ClusterSpec;
 use crate::error_collector::ErrorCollector;
 use crate::raw::RawScenario;
 use crate::raw::step::RawAim;
@@ -13,10 +12,10 @@ use vaultquake_model::{FaultKind, LoadOptions, NodeIds, Scenario, Sites, SitesEr
 pub(crate) fn read(
     checker: &mut ErrorCollector,
     raw: &RawScenario,
-    cluster: Option<&ClusterSpec>,
+    of_cluster: Option<&StatedSites>,
 ) -> Option<Option<StatedSites>> {
-    if let Some(sites) = cluster.and_then(|cluster| cluster.sites.clone()) {
-        return Some(Some(sites));
+    if let Some(sites) = of_cluster {
+        return Some(Some(sites.clone()));
     }
     let Some(stated) = &raw.sites else { return Some(None) };
     or_report(checker, stated, StatedSites::from_json(&stated.value)).map(Some)
