@@ -98,13 +98,19 @@ impl GivenHost {
             || self.files.iter().any(|file| Hcl::parse(&file.edited.text).is_ok_and(has_id))
     }
 
-    pub(super) fn name(&self) -> Option<&str> {
-        self.host.names.first().map(String::as_str)
+    /// Its own names, and the host of its `api_addr`.
+    pub(super) fn names(&self) -> Vec<String> {
+        let api_host = |file: &GivenFile| {
+            let url = Hcl::parse(&file.edited.text).ok()?.get("api_addr")?.text()?;
+            Some(url.split_once("://")?.1.split([':', '/']).next()?.to_owned())
+        };
+        self.host.names.iter().cloned().chain(self.files.iter().filter_map(api_host)).collect()
     }
 
     /// Whether `name` is its id, one of its names, or the first label of one.
     pub(super) fn is_called(&self, name: &str) -> bool {
-        self.is_member(name) || self.host.names.iter().any(|own| own.split('.').next() == Some(name))
+        let fits = |own: &String| own == name || own.split('.').next() == Some(name);
+        self.is_member(name) || self.names().iter().any(fits)
     }
 
     /// What a rollout can change.

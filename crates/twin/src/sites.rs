@@ -31,7 +31,7 @@ pub(super) fn with_node_ids(
     if let Err(error) = sites.place(nodes, nodes) {
         let names: Vec<String> = (1..)
             .zip(hosts)
-            .filter_map(|(number, host)| Some(format!("n{number} is {}", host.name()?)))
+            .filter_map(|(number, host)| Some(format!("n{number} is {}", host.names().first()?)))
             .collect();
         if names.is_empty() {
             bail!("{error}");
