@@ -120,6 +120,7 @@ impl Values {
             "server.livenessProbe.path": "/v1/sys/health?standbyok=true",
             "server.networkPolicy.ingress": [{ "ports": [{ "port": 8200 }, { "port": 8201 }] }],
             "server.preStopSleepSeconds": 5,
+            "server.readinessProbe.initialDelaySeconds": 5,
             "server.service.port": 8200,
             "server.service.targetPort": 8200,
             "server.terminationGracePeriodSeconds": 10,
