@@ -47,6 +47,30 @@ fn each_kind_of_yaml_file_is_accepted_when_right_and_refused_when_wrong() {
 }
 
 #[test]
+fn secrets_and_slos_are_known_and_a_sheet_shows_all_its_errors() {
+    let folder = tempfile::tempdir().unwrap();
+    let slo = "apiVersion: openslo/v1\nkind: SLO\nmetadata: { name: availability }\nspec:\n  service: vault\n  \
+               objectives:\n    - target: 0.9995\n";
+    for (text, kind) in [
+        ("secret/data/shop: { api_key: madeUp }\n", "secrets for --app-secrets (paths: 1)"),
+        (slo, "an availability of 99.95 %"),
+        (&slo.replace("vault", "shop"), "SLOs of other services"),
+    ] {
+        let output = validate(folder.path(), "a.yaml", text);
+        assert_exit(&output, 0, &[]);
+        assert!(String::from_utf8_lossy(&output.stdout).contains(kind), "{output:?}");
+    }
+    for wrong in ["99.95", "0,9995"] {
+        let output = validate(folder.path(), "a.yaml", &slo.replace("0.9995", wrong));
+        assert_exit(&output, 64, &["a.yaml:7: `target` must be a ratio"]);
+    }
+    assert_exit(&validate(folder.path(), "a.yaml", "secret/data/shop: madeUp\n"), 64, &["a.yaml:1:"]);
+    let sheet = "slo: high\nnodes: 3\nfailovr: 30s\nrto: soon\n";
+    let errors = ["yaml:1: `slo`", "yaml:3: the key `failovr`", "yaml:4: `rto`"];
+    assert_exit(&validate(folder.path(), "vaultquake.yaml", sheet), 64, &errors);
+}
+
+#[test]
 fn the_files_that_an_attach_file_names_are_checked_if_they_exist() {
     let folder = tempfile::tempdir().unwrap();
     assert_exit(&validate(folder.path(), "a.yaml", ATTACH), 0, &["`token_file` does not exist here"]);

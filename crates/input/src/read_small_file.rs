@@ -28,6 +28,13 @@ impl InputError {
         Self { path: Some(path.to_owned()), line, reason: reason.into() }
     }
 
+    /// Adds a further error of the same file, on a line of its own.
+    #[doc(hidden)]
+    #[must_use]
+    pub fn and(self, next: Self) -> Self {
+        Self { reason: format!("{}\n{next}", self.reason), ..self }
+    }
+
     /// Why the file could not be read.
     fn of_io(path: &Path, error: &io::Error) -> Self {
         if path.exists() {

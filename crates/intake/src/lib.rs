@@ -57,7 +57,7 @@ pub use operation_notes::OperationNotes;
 pub use rules::difference_at;
 pub use server_host::{ServerHost, ServerProcess};
 pub use source::Source;
-pub use stated::{PromisesFile, is_promises_file, promises_schema, read_promises};
+pub use stated::{PromisesFile, describe_objectives, is_promises_file, promises_schema, read_promises};
 pub use survey::{IntakeError, Survey, describe, names_files, survey, survey_upgraded, survey_with};
 use tree::Tree;
 pub use upgrade::{edits_of_version, refused_change, version_lines};

@@ -17,12 +17,13 @@ use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios};
 use vaultquake_driver::options::Shard;
 use vaultquake_driver::suite;
+use vaultquake_input::client_path::parse_secrets;
 use vaultquake_input::{
     Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
     typed_stanzas,
 };
 use vaultquake_intake::running::Record;
-use vaultquake_intake::{is_promises_file, read_promises};
+use vaultquake_intake::{describe_objectives, is_promises_file, read_promises};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{AttachFile, TLS_NOT_VERIFIED};
 use vaultquake_scenario::plan::Detail;
@@ -46,17 +47,9 @@ pub fn validate(args: &ValidateArgs) -> Exit {
         return Exit::Usage;
     }
     let validate_one = |path: &PathBuf| -> Result<()> {
-        if let Ok(text) = read_text(path) {
-            if is_promises_file(path, &text) {
-                read_promises(path).map_err(error)?;
-                outln!("{}", valid(path, "the promises of a deployment, for `assess`"));
-                return Ok(());
-            }
-            if Record::is_one(&text) {
-                Record::parse(path, &text).map_err(error)?;
-                outln!("{}", valid(path, "the facts of a running cluster, for `assess`"));
-                return Ok(());
-            }
+        if let Some(what) = read_text(path).ok().and_then(|text| check_by_text(path, &text)) {
+            outln!("{}", valid(path, what.map_err(error)?));
+            return Ok(());
         }
         // Helm values and manifests have keys that Vaultquake's own files have too.
         let is_of_kubernetes = |text: String| {
@@ -77,6 +70,32 @@ pub fn validate(args: &ValidateArgs) -> Exit {
     let as_json = |(path, exit): (&PathBuf, &Exit)| serde_json::json!({ "file": path.to_string_lossy(), "valid": *exit == Exit::Pass });
     vaultquake_driver::frontend::print_json(&files.iter().zip(&exits).map(as_json).collect::<Vec<_>>());
     Exit::worst(exits)
+}
+
+/// The files that their text alone gives away. `None` for any other.
+fn check_by_text(path: &Path, text: &str) -> Option<Checked> {
+    if is_promises_file(path, text) {
+        let read = read_promises(path).map_err(Error::from);
+        return Some(read.map(|_| "the promises of a deployment, for `assess`".to_owned()));
+    }
+    if Record::is_one(text) {
+        let read = Record::parse(path, text).map_err(Error::from);
+        return Some(read.map(|_| "the facts of a running cluster, for `assess`".to_owned()));
+    }
+    if begins_with_api_path(text) {
+        return Some(match parse_secrets(text) {
+            Ok(secrets) => Ok(format!("secrets for --app-secrets (paths: {})", secrets.len())),
+            Err(it) => Err(format!("{}:{}: {}; {}", path.display(), it.line, it.reason, it.help).into()),
+        });
+    }
+    Some(describe_objectives(path, text)?.map_err(Error::from))
+}
+
+/// No other file has a first key such as `secret/data/shop`.
+fn begins_with_api_path(text: &str) -> bool {
+    let mut lines = text.lines().filter(|line| !line.trim().is_empty() && !line.starts_with(['#', '-']));
+    let key = lines.next().and_then(|line| line.split_once(':')).map(|(key, _)| key);
+    key.is_some_and(|key| key.contains('/') && !key.starts_with('/') && !key.contains([' ', '=']))
 }
 
 /// `-v` shows the whole plan.

@@ -10,6 +10,7 @@ mod tests;
 
 pub use schema::promises_schema;
 pub(crate) use slo_files::add_objectives;
+pub use slo_files::describe_objectives;
 
 use crate::tree::{has_extension, normalised};
 use crate::{Event, Facts, Promises, TwinSources};
@@ -21,6 +22,8 @@ use vaultquake_configcheck::nearest;
 use vaultquake_input::{InputError, line_and_message, read_text};
 use vaultquake_model::{Span, fits_glob};
 
+/// A file with more keys is no sheet, and its first errors show that.
+const KEYS_CHECKED_MAX: usize = 2 * KEYS.len();
 const KEYS: [&str; 36] = [
     "kind",
     "slo",
@@ -185,6 +188,21 @@ pub(crate) fn from_text(path: &Path, text: &str) -> Result<PromisesFile, InputEr
         InputError::at(path, line as usize, reason)
     })?;
     let file = SheetEntry { path, text, key: "", value: &Value::Object(keys) };
+    from_keys(file).map_err(|first| errors_of_all_keys(file).unwrap_or(first))
+}
+
+/// Reads each key by itself, so that one error does not hide the others. They are sorted by line.
+fn errors_of_all_keys(file: SheetEntry) -> Option<InputError> {
+    let mut entries: Vec<_> = file.entries().take(KEYS_CHECKED_MAX).collect();
+    entries.sort_by_cached_key(|entry| entry.location().line);
+    let error_of = |entry: SheetEntry| {
+        let alone = serde_json::json!({ entry.key: entry.value });
+        from_keys(SheetEntry { value: &alone, ..file }).err()
+    };
+    entries.into_iter().filter_map(error_of).reduce(InputError::and)
+}
+
+fn from_keys(file: SheetEntry) -> Result<PromisesFile, InputError> {
     file.allow_only(&KEYS)?;
     if let Some(kind) = file.get("kind").filter(|kind| kind.value != "deployment") {
         return Err(kind.error("this is another kind of file; write `kind: deployment`"));

@@ -2,6 +2,8 @@
 
 use crate::yaml_tree::{Node, documents};
 use crate::{Deployment, FileRole, Located, Source};
+use std::path::Path;
+use vaultquake_input::InputError;
 
 const SERVERS: [&str; 3] = ["vault", "openbao", "bao"];
 /// With any other word, such as `injector` or `staging`, a service may be something else than this cluster.
@@ -34,6 +36,48 @@ pub(crate) fn add_objectives<'s>(deployment: &mut Deployment, sources: impl Iter
         promises.slo_percent = Some(value);
         promises.slo_file = Some(location.file);
     }
+}
+
+/// What a file of Sloth or OpenSLO promises. `None` for any other file.
+pub fn describe_objectives(path: &Path, text: &str) -> Option<Result<String, InputError>> {
+    let all = documents(&Source::whole(path.to_owned(), text)).ok()?;
+    let has_slos = |document: &&Node| {
+        let is_of_openslo = document.text("apiVersion").is_some_and(|it| it.starts_with("openslo/"));
+        is_of_openslo || document.get("spec").unwrap_or(document).get("slos").is_some()
+    };
+    let with_slos: Vec<_> = all.iter().filter(has_slos).collect();
+    if with_slos.is_empty() {
+        return None;
+    }
+    if let Some(error) = with_slos.iter().find_map(|document| wrong_target(document)) {
+        return Some(Err(error));
+    }
+    let found: Vec<_> = with_slos.into_iter().flat_map(objectives).collect();
+    let strictest = found.iter().flatten().map(|percent| percent.value).max_by(f64::total_cmp);
+    Some(Ok(match strictest {
+        Some(percent) => format!("SLOs that promise an availability of {percent} %"),
+        None if found.is_empty() => "SLOs of other services, which promise nothing here".to_owned(),
+        None => "SLOs of which none is clearly the availability of the cluster, so state `slo` in \
+                 vaultquake.yaml"
+            .to_owned(),
+    }))
+}
+
+fn wrong_target(document: &Node) -> Option<InputError> {
+    let spec = document.get("spec").unwrap_or(document);
+    let forms = [
+        ("objectives", "target", 1.0, "a ratio up to 1, such as 0.9995"),
+        ("objectives", "targetPercent", 100.0, "a percentage, such as 99.95"),
+        ("slos", "objective", 100.0, "a percentage, such as 99.95"),
+    ];
+    forms.into_iter().find_map(|(list, key, most, form)| {
+        let is_wrong = |objective: &&Node| {
+            let is_right = objective.number::<f64>(key).is_some_and(|value| (0.0..=most).contains(&value));
+            objective.get(key).is_some() && !is_right
+        };
+        let location = spec.list(list).iter().find(is_wrong)?.location_of(key);
+        Some(InputError::at(&location.file, location.line, format!("`{key}` must be {form}")))
+    })
 }
 
 /// Each objective of the server, in percent. `None` for one that is not clearly about its availability.
