@@ -59,12 +59,16 @@ pub trait ClusterDescription: Send + Sync {
 
     /// The server as far as its name shows it, before the program has been looked for.
     fn named_server(&self) -> Server {
-        let name = self.spec().server.as_deref().unwrap_or_default();
-        let product =
-            Product::from_name(name.split(['@', '=']).next().unwrap_or_default()).unwrap_or(Product::OpenBao);
-        let version = name.strip_prefix(product.name()).and_then(|rest| rest.strip_prefix('@'));
-        Server { product: product.name().into(), version: version.unwrap_or("of --server").into() }
+        server_named(self.spec().server.as_deref().unwrap_or_default())
     }
+}
+
+/// The server as far as a name such as `vault@1.21.4` shows it.
+pub fn server_named(name: &str) -> Server {
+    let product =
+        Product::from_name(name.split(['@', '=']).next().unwrap_or_default()).unwrap_or(Product::OpenBao);
+    let version = name.strip_prefix(product.name()).and_then(|rest| rest.strip_prefix('@'));
+    Server { product: product.name().into(), version: version.unwrap_or("of --server").into() }
 }
 
 struct BlueprintCluster(ClusterSpec);

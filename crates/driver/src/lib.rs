@@ -32,7 +32,7 @@ pub mod sandboxed_job;
 pub mod schedule;
 pub mod server_under_test;
 pub mod shell;
-mod show_plan;
+pub mod show_plan;
 pub mod shrink;
 pub mod snapshot_sandbox;
 pub mod storage;

@@ -1,4 +1,4 @@
-//! `--plan`: what `run` would do with its scenarios or its suite, on one screen.
+//! `--plan`: what a scenario, a suite or a rehearsal would do, on one screen.
 
 use crate::exit::Exit;
 use crate::frontend::{outln, print_json, wants_colour};
@@ -8,7 +8,7 @@ use std::time::Duration;
 use vaultquake_model::{LeftOut, Objective, Placement, Provenance, Span, SuiteBackend};
 use vaultquake_report::{self as report, PlanSummary};
 
-pub(crate) struct RunPlan<'p> {
+pub struct RunPlan<'p> {
     pub runs: Vec<(&'p LoadedScenario, SuiteBackend)>,
     pub takes: Duration,
     pub time_limit: Option<Span>,

@@ -172,6 +172,9 @@ impl<'o> Inputs<'o> {
             keeps_copy: options.keep,
             out: options.out.clone(),
         };
+        if let (true, Some(to)) = (options.plan, &options.to) {
+            return super::show_plan::show_plan(options, &self.sources, to, rehearsal);
+        }
         let needs_data = has_commands || !self.audit_logs.is_empty() || options.to_plugins.is_some();
         if !needs_data
             && self.sources.flags.copy.files().is_none()

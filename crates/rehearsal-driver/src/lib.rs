@@ -20,6 +20,7 @@ mod sandbox_entrypoint;
 mod sandbox_launcher;
 mod scenario_run;
 mod seal;
+mod show_plan;
 mod storage_migration;
 mod twin_of_run;
 mod upgrade;

@@ -45,11 +45,9 @@ impl Upgrade<'_> {
         mut rehearsal: Rehearsal,
         launch: impl Fn(RunPlan, Rehearsal) -> Result<(Exit, RunFolder), CommandError>,
     ) -> Result<Exit, CommandError> {
-        let next = self.read_next_files().context("--to-files").map_err(usage)?;
-        self.add_steps(&mut run, next.as_ref()).map_err(usage)?;
+        let cluster = self.prepare(&mut run, &mut rehearsal)?;
         find_programs(&mut run.scenario, Some(&run.from.binary), &SearchPath::of_this_machine())
             .map_err(CommandError::setup)?;
-        let cluster = self.review(&run, next.as_ref(), &mut rehearsal).map_err(usage)?;
         loop {
             let mut placed = run.clone();
             self.twin.place(&mut placed.scenario, true, &run.from.server);
@@ -74,6 +72,17 @@ impl Upgrade<'_> {
             let _ = std::fs::remove_dir_all(folder.root());
             run.scenario = scenario;
         }
+    }
+
+    /// Gives the run its steps, and the rehearsal its obstacles. It needs no program.
+    pub fn prepare(
+        &self,
+        run: &mut RunPlan,
+        rehearsal: &mut Rehearsal,
+    ) -> Result<PlannedCluster, CommandError> {
+        let next = self.read_next_files().context("--to-files").map_err(usage)?;
+        self.add_steps(run, next.as_ref()).map_err(usage)?;
+        self.review(run, next.as_ref(), rehearsal).map_err(usage)
     }
 
     fn read_next_files(&self) -> Result<Option<Sources>> {
@@ -192,6 +201,11 @@ impl Upgrade<'_> {
         of_copy.deployment.config = next.config;
         fit_config_to_copy(&mut of_copy).map(|()| of_copy.deployment.config)
     }
+}
+
+pub(super) fn already_runs(server: &Installed) -> CommandError {
+    let version = &server.server.version;
+    usage(format!("--to: the cluster is taken to run {version} already; name its version with --from"))
 }
 
 /// What the sources say for an upgrade and a restore alike, apart from the nodes.

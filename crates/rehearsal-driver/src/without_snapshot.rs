@@ -3,9 +3,9 @@
 use super::sandbox_launcher::install;
 use super::scenario_run::request_on;
 use super::upgrade::{begins_again, conclude, upgrade_under_load};
-use super::upgrade_setup::{Upgrade, planned};
+use super::upgrade_setup::{Upgrade, already_runs, planned};
 use std::sync::Arc;
-use vaultquake_driver::error::{CommandError, usage};
+use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::print_json;
 use vaultquake_driver::interrupts::Interrupts;
@@ -36,10 +36,7 @@ pub(super) fn rehearse(
     let (from, from_notes) = install(&from, options.allow_unpinned, &terminal)?;
     let (to, to_notes) = install(to, options.allow_unpinned, &terminal)?;
     if from.server == to.server {
-        return Err(usage(format!(
-            "--to: the cluster is taken to run {} already; name its version with --from",
-            to.server.version
-        )));
+        return Err(already_runs(&to));
     }
     let LoadedScenario { scenario, known_findings, .. } = planned(&from, &to, None, &twin)?;
     let overrides = [from_notes, to_notes].concat();

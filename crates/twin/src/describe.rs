@@ -16,7 +16,7 @@ use super::timing::{election_s, switch_s};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::snapshot::SnapshotSeen;
-use vaultquake_driver::cluster_description::ClusterDescription;
+use vaultquake_driver::cluster_description::server_named;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::DEFAULT_SERVER;
 use vaultquake_intake::running::Record;
@@ -205,8 +205,7 @@ impl<'d> Description<'d> {
     /// Leaves the non-voters out if the server has none.
     fn runnable(&mut self, deployment: &Deployment) -> Deployment {
         let count = deployment.facts.non_voter_count();
-        let named = Twin { spec: self.spec.clone(), ..Twin::default() };
-        if count == 0 || !named.named_server().lacks_non_voters() {
+        if count == 0 || !server_named(self.spec.server.as_deref().unwrap_or_default()).lacks_non_voters() {
             return deployment.clone();
         }
         let reduced = deployment.without_non_voters();
@@ -377,7 +376,8 @@ impl<'d> Description<'d> {
         let unused: Vec<_> =
             unread.chain(clients).chain(deployment.not_understood.iter().map(|file| &file.path)).collect();
         if !unused.is_empty() {
-            self.origins.stand_in(format!("nothing for {}, which `assess --plan` lists", file_names(unused)));
+            let names = file_names(unused);
+            self.origins.stand_in(format!("a twin without {names} (`assess --plan` says why)"));
         }
     }
 

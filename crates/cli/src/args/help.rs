@@ -9,7 +9,7 @@ use vaultquake_driver::options::CheckFormat;
 
 /// `-h` shows only the first group.
 const TASKS: [(&str, &[&str]); 6] = [
-    ("Start here", &["assess", "run", "rehearse", "check", "scenarios", "doctor"]),
+    ("Start here", &["run", "rehearse", "assess", "check", "scenarios", "doctor"]),
     ("Test a cluster that exists", &["attach", "kube", "clean"]),
     ("Write scenarios", &["validate", "traffic", "blueprint", "schema"]),
     ("Work with saved runs", &["report", "recheck", "compare", "trend", "shrink"]),
@@ -44,6 +44,7 @@ const COMMON_OPTIONS: [(&str, &[&str]); 4] = [
             "keys",
             "from",
             "to",
+            "plan",
             "change",
             "fail_on",
             "ahead",

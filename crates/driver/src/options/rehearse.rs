@@ -113,6 +113,9 @@ pub struct RehearseOptions {
     /// For --to: the folder of plugins that comes with the new version
     #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "to")]
     pub to_plugins: Option<PathBuf>,
+    /// For --to: only print the twin, the steps, the time and what will prevent a GO
+    #[arg(long, requires = "to", conflicts_with_all = ["ready", "change", "ahead", "restore", "migrate"])]
+    pub plan: bool,
     /// Check that the cluster at VAULT_ADDR is still the one of this rehearsal, and fit to begin. Only reads
     /// it
     #[arg(value_parser = path_parser(), long, value_name = "RUN")]
