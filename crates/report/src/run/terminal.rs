@@ -42,13 +42,13 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
     }
     let (deciding, others): (Vec<_>, Vec<_>) = rows(result).into_iter().partition(|row| row.gating);
     let is_missed = |row: &&Promise| row.has_failed && InvariantId::from_name(&row.id).is_none();
-    let missed: Vec<&str> = others.iter().filter(is_missed).map(|row| row.id.as_str()).collect();
+    let missed: Vec<&Promise> = others.iter().filter(is_missed).collect();
     let details =
         group![
             violated(result, BRIEF_MAX, |row| row.verdict == Verdict::Fail
                 && (row.gating || result.verdict == Verdict::Fail)),
             findings(result, BRIEF_MAX),
-            listed("Missed, but not what this scenario tests", &missed),
+            missed_without_effect(result, &missed),
             excuses(result),
             irrelevant(result),
             listed("Undecided, and not expected", &undecided_invariants(result)),
@@ -59,6 +59,24 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
         ];
     let table = if deciding.is_empty() { None } else { Some(table(deciding, ' ')) };
     render(&group![head(result), Block::Gap, table, indented(2, details)], colour)
+}
+
+/// A run with a fault is mostly outage, so it misses any availability that is promised for a month.
+fn missed_without_effect(result: &RunResult, missed: &[&Promise]) -> Block {
+    let is_of_a_month =
+        |row: &&Promise| row.id == ObjectiveId::Availability.name() && !result.faults.is_empty();
+    let (monthly, others): (Vec<&Promise>, Vec<&Promise>) = missed.iter().copied().partition(is_of_a_month);
+    let describe = |row: &&Promise| format!("{} was {} (limit {})", row.id, row.cells[1], row.cells[0]);
+    let others: Vec<String> = others.iter().map(describe).collect();
+    let heading = "Missed, but not under `expect`";
+    let others = if others.is_empty() { None } else { Some(format!("{heading}: {}.", others.join("; "))) };
+    group![
+        others.map(|line| Hanging.text(line)),
+        each(monthly, |row| Hanging.text(format!(
+            "Availability was {} in this run. Its promise is about a month, which a night judges.",
+            row.cells[1]
+        ))),
+    ]
 }
 
 fn listed(heading: &str, ids: &[&str]) -> Option<Block> {
