@@ -106,7 +106,7 @@ fn runs_everything() -> Result<(), Failed> {
 fn non_voters() -> Result<(), Failed> {
     let team = Team::new("non-voters", "raft", "static");
     team.state("nodes: 4\nnon_voters: 1\n");
-    let Finished { ended, folder } = finish(run(&team, "restart: n4", "recovery.redundancy"));
+    let Finished { ended, folder } = finish(run(&team, "restart: each", "recovery.redundancy"));
     ended.expect_code(0);
     assert_yours(result(&folder).twin, &["3 voters and 1 non-voter", "on hosts"]);
     Ok(())

@@ -59,7 +59,11 @@ fn before_the_heal(fault: &str, heal_after_s: u32) -> Result<BeforeTheHeal, Fail
     requests.retain(|it| it["route"] == "service:balancer" && it["op"] == "kv2.read");
     requests
         .retain(|it| it["due_us"].as_f64().is_some_and(|due_us| (heal_us - 3e6..heal_us).contains(&due_us)));
-    let served = requests.iter().filter(|it| it["outcome"] == "ok").count();
+    // The heal sets free the requests that hang at a lost machine.
+    let was_served = |it: &&Value| {
+        it["outcome"] == "ok" && it["done_us"].as_f64().is_some_and(|done_us| done_us < heal_us)
+    };
+    let served = requests.iter().filter(was_served).count();
     Ok(BeforeTheHeal { served, failed: requests.len() - served, evidence: fault.evidence })
 }
 
