@@ -21,5 +21,9 @@ fn check(context: &Context) -> Option<Finding> {
         Wording::of(balancer).name
     );
     let locations = [listener.clone()].into_iter().chain(balancer.servers_location.clone());
-    Some(context.report_at(what, locations).advising("Set the listener's `address` to one that the balancer reaches."))
+    Some(
+        context
+            .report_at(what, locations)
+            .advising("Set the listener's `address` to one that the balancer reaches."),
+    )
 }
