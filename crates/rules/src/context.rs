@@ -128,7 +128,8 @@ impl<'d> Context<'d> {
 
     /// Where the files or a statement say that nodes do not vote. `None` if all vote.
     pub fn location_of_non_voters(&self) -> Option<&'d SourceLocation> {
-        self.input.facts.non_voters.location().filter(|_| self.input.facts.non_voter_count() > 0)
+        let facts = self.input.facts;
+        if facts.non_voter_count() > 0 { facts.non_voters.location() } else { None }
     }
 
     /// `None` without Raft, or if their number is not known. A redundancy zone of Vault Enterprise has one

@@ -129,7 +129,10 @@ pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(
         let line = format!("\n  --env {}    {} at {}", shell_quote(&it.name), it.deployed_by, it.location);
         // One play can serve several inventories.
         let shares_place = all.iter().filter(|other| other.location == it.location).count() > 1;
-        let Some(nodes) = it.facts.nodes.value().filter(|_| shares_place) else { return line };
+        if !shares_place {
+            return line;
+        }
+        let Some(nodes) = it.facts.nodes.value() else { return line };
         let listed = it.files.iter().find(|file| file.taken_for == FileRole::AnsibleInventory);
         let inventory = listed.map(|file| format!(" in {}", file.path.display())).unwrap_or_default();
         format!("{line}, {}{inventory}", counted((*nodes).into(), "node"))

@@ -23,7 +23,7 @@ pub enum Line {
 
 impl TeamServer {
     pub fn new(facts: &Facts, version: Option<Claim<String>>) -> Self {
-        let guessed_version = facts.version.value().filter(|_| version.is_none()).cloned();
+        let guessed_version = if version.is_none() { facts.version.value().cloned() } else { None };
         let is_enterprise = version
             .as_ref()
             .map_or(facts.is_enterprise(), |claim| enterprise_edition(&claim.value).is_some());

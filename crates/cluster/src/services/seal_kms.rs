@@ -152,7 +152,10 @@ impl SealKms {
     /// For how long the key has been usable; `None` while it is not.
     pub fn available_for(&self) -> Option<Duration> {
         let decrypts = self.kept_sealed.try_lock().is_ok_and(|nodes| nodes.is_empty());
-        self.there_since.lock().unwrap().filter(|_| decrypts).map(|since| since.elapsed())
+        if !decrypts {
+            return None;
+        }
+        self.there_since.lock().unwrap().map(|since| since.elapsed())
     }
 
     /// Refuses to decrypt, so that `node` starts and stays sealed. Without any KMS it would exit. Nodes that

@@ -154,7 +154,10 @@ impl LoadedSuite {
         let happens = |kind| faults_per_month.iter().any(|(other, rate)| *other == kind && *rate > 0.0);
         let names = OF_EVENTS.iter().filter(|(kind, _)| happens(*kind)).map(|(_, name)| PathBuf::from(name));
         let names: Vec<_> = names.collect();
-        let Some(benchmark) = self.suite.groups.first().filter(|_| !names.is_empty()) else { return Ok(()) };
+        if names.is_empty() {
+            return Ok(());
+        }
+        let Some(benchmark) = self.suite.groups.first() else { return Ok(()) };
         let scenarios = find_named(&names)?;
         let group =
             Group { name: "kubernetes".into(), scenarios, repeat: 1, a_night: None, ..benchmark.clone() };

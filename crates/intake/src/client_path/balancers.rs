@@ -16,7 +16,8 @@ pub(super) fn of_file(file: &crate::Balancer, behaviour: &Behaviour, server: &Se
     let api_addr = server.get("api_addr").and_then(|option| option.value.text());
     let may_have_proxy = api_addr.is_none_or(|url| !Address::of(&url).is_loopback());
     let guess = may_have_proxy.then_some("no proxy on the servers' machines passes that port on to loopback");
-    let of_unreachable = unreachable.as_ref().filter(|_| !may_have_proxy).and_then(|it| has_tls(it.value));
+    let of_unreachable =
+        if may_have_proxy { None } else { unreachable.as_ref().and_then(|it| has_tls(it.value)) };
     Balancer {
         kind: BalancerKind::Program(file.program),
         check: behaviour.check,

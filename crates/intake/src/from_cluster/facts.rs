@@ -21,7 +21,7 @@ pub fn facts(record: &Record) -> Facts {
         |name: &String| name.chars().all(|letter| letter.is_ascii_alphanumeric() || "-_".contains(letter));
     let listed_by = record.listed_by.as_deref().unwrap_or(&record.address);
     let non_voters = record.non_voters().filter(|member| member.is_alive != Some(false)).count();
-    let count = |count: usize| u8::try_from(count).ok().filter(|_| record.living_voters() > 0);
+    let count = |count: usize| if record.living_voters() > 0 { u8::try_from(count).ok() } else { None };
     let mut nodes = read(count(record.living_voters() + non_voters), listed_by);
     if record.voters().any(|voter| voter.is_alive.is_none()) {
         nodes = nodes.doubted("not every voter is known to be alive");

@@ -107,7 +107,10 @@ impl ServerConfig {
     /// The type of its seal if `running` stands in for it, and otherwise that of `running`.
     #[doc(hidden)]
     pub fn name_of_seal(&self, running: SealKind) -> &str {
-        self.seal.as_deref().filter(|_| running == self.seal_kind()).unwrap_or(running.name())
+        match &self.seal {
+            Some(name) if running == self.seal_kind() => name,
+            _ => running.name(),
+        }
     }
 
     /// The storage on which nodes run.

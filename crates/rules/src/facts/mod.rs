@@ -159,8 +159,10 @@ impl Facts {
 
     /// The first node always votes, and only Raft has non-voters.
     pub fn non_voter_count(&self) -> u8 {
-        let count = self.non_voters.value().copied().filter(|_| self.storage_type() == "raft");
-        count.unwrap_or(0).min(self.node_count().saturating_sub(1))
+        if self.storage_type() != "raft" {
+            return 0;
+        }
+        self.non_voters.value().copied().unwrap_or(0).min(self.node_count().saturating_sub(1))
     }
 
     /// The nodes that may lead.

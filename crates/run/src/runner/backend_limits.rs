@@ -110,9 +110,11 @@ fn refuse_on_other_backends(scenario: &Scenario, nodes: Nodes) -> Result<(), Run
         Nodes::Containers => "docker",
         Nodes::Attached => "attach",
     };
-    let of_pods = OF_PODS.into_iter().filter(|_| KubernetesService::of_scenario(scenario).is_some());
-    let mut of_processes = [FaultKind::MigrateSeal, FaultKind::ForceRestore].into_iter().chain(of_pods);
-    let fault = of_processes.find(|kind| scenario.has_fault(*kind));
+    let mut of_processes = vec![FaultKind::MigrateSeal, FaultKind::ForceRestore];
+    if KubernetesService::of_scenario(scenario).is_some() {
+        of_processes.extend(OF_PODS);
+    }
+    let fault = of_processes.into_iter().find(|kind| scenario.has_fault(*kind));
     let what = match fault {
         Some(fault) => format!("`{fault}` needs nodes that are processes; use --backend process"),
         None if backend == "attach" && scenario.has_workload(Workload::DatabaseStaticCreds) => {
