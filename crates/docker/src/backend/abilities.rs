@@ -24,6 +24,9 @@ pub fn engine_lacks(engine: &Engine, has_runner: bool, ability: Ability) -> Opti
         FillDisk | SlowDisk | ShiftClock if has_runner => Some(NEEDS_LOCAL_ENGINE.into()),
         ShiftClock => clock_unsupported(),
         Pause => unless(engine.features.can_pause),
+        LimitCpu | LimitMemory if !engine.features.can_update_limits => {
+            Some("Podman limits a running container only since version 5.1; upgrade it, or use Docker".into())
+        }
         LimitCpu => unless(engine.features.can_limit_cpu),
         LimitMemory => unless(engine.features.can_limit_memory),
         Isolate | CutPeers | CutClients | SlowPeers | LosePackets if find_nft().is_none() => {

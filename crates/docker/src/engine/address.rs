@@ -1,16 +1,18 @@
 //! Finds the engine as the `docker` command does, and opens connections to it.
 
 use bollard::errors::Error as ApiError;
-use bollard::models::SystemInfo;
+use bollard::models::{SystemInfo, SystemInfoCgroupVersionEnum};
 use bollard::{API_DEFAULT_VERSION, BollardRequest, Docker};
 use http_body_util::BodyExt;
 use hyper::header::{HOST, HeaderValue};
 use hyper::{Request, Response, body::Incoming};
 use hyper_util::rt::TokioIo;
+use serde::de::DeserializeOwned;
 use serde_json::Value;
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use std::time::Duration;
 use tokio::net::UnixStream;
 use tokio_rustls::TlsConnector;
 use vaultquake_client::{Endpoint, TlsMaterial, TlsVersions};
@@ -148,13 +150,37 @@ impl Address {
         Ok(sender.send_request(request).await?)
     }
 
-    /// Podman says that it is rootless in a field that `bollard` drops.
+    /// For responses that `bollard` refuses or cuts down, because Podman's differ from Docker's.
+    pub async fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T, ApiError> {
+        let request =
+            Request::get(format!("http://engine{path}")).body(bollard::body_full(Default::default()))?;
+        let exchange = async {
+            let response = self.clone().send(request).await?;
+            Ok::<_, ApiError>((response.status(), response.collect().await?.to_bytes()))
+        };
+        let exchange = tokio::time::timeout(Duration::from_secs(REQUEST_WITHIN_S), exchange).await;
+        let (status, body) = exchange.map_err(|_| ApiError::RequestTimeoutError)??;
+        if !status.is_success() {
+            let error: Value = serde_json::from_slice(&body).unwrap_or_default();
+            let message = error["message"].as_str().map_or_else(|| status.to_string(), str::to_owned);
+            return Err(ApiError::DockerResponseServerError { status_code: status.as_u16(), message });
+        }
+        Ok(serde_json::from_slice(&body)?)
+    }
+
+    /// Podman says that it is rootless in a field that `bollard` drops. With cgroup v2 it denies that it can
+    /// limit the CPU, and only its own API lists the controllers.
     pub async fn info_of_podman(&self) -> Result<SystemInfo, ApiError> {
-        let request = Request::get("http://podman/info").body(bollard::body_full(Default::default()))?;
-        let body = self.clone().send(request).await?.collect().await?.to_bytes();
-        let mut info: SystemInfo = serde_json::from_slice(&body)?;
-        if serde_json::from_slice::<Value>(&body)?["Rootless"] != false {
+        let response: Value = self.get("/info").await?;
+        let is_rootless = response["Rootless"] != false;
+        let mut info: SystemInfo = serde_json::from_value(response)?;
+        if is_rootless {
             info.security_options.get_or_insert_default().push("name=rootless".into());
+        }
+        if info.cgroup_version == Some(SystemInfoCgroupVersionEnum::_2) {
+            let own: Value = self.get("/v4.0.0/libpod/info").await.unwrap_or_default();
+            let mut controllers = own["host"]["cgroupControllers"].as_array().into_iter().flatten();
+            info.cpu_cfs_quota = Some(controllers.any(|controller| controller == "cpu"));
         }
         Ok(info)
     }

@@ -8,12 +8,33 @@ use bollard::models::{
     ContainerCreateBody, HostConfig, HostConfigLogConfig, Mount, MountType, NetworkingConfig,
 };
 use bollard::query_parameters::{
-    CreateContainerOptions, InspectContainerOptions, KillContainerOptions, LogsOptions, StartContainerOptions,
+    CreateContainerOptions, KillContainerOptions, LogsOptions, StartContainerOptions,
 };
 use bytes::Bytes;
 use futures_util::{Stream, TryStreamExt};
+use serde::Deserialize;
 use std::net::Ipv4Addr;
 use std::path::{Path, PathBuf};
+
+/// Without the name of the state: just after an exit, Podman has one that Docker lacks and `bollard` refuses.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct Inspection {
+    id: String,
+    state: InspectedState,
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "PascalCase")]
+struct InspectedState {
+    running: bool,
+    paused: bool,
+    pid: u32,
+    exit_code: i64,
+    #[serde(rename = "OOMKilled")]
+    oom_killed: bool,
+    error: String,
+}
 
 /// A file or folder of this machine that is mounted in a container at the same path.
 #[derive(Clone, Debug)]
@@ -174,17 +195,16 @@ impl Engine {
     }
 
     pub async fn inspect_container(&self, name: &str) -> Result<ContainerState, DockerError> {
-        let seen = self.api.inspect_container(name, None::<InspectContainerOptions>).await;
-        let seen = seen.map_err(DockerError::failed(format!("inspect {name}")))?;
-        let state = seen.state.unwrap_or_default();
+        let seen = self.address.get(&format!("/containers/{name}/json")).await;
+        let Inspection { id, state } = seen.map_err(DockerError::failed(format!("inspect {name}")))?;
         Ok(ContainerState {
-            id: seen.id.unwrap_or_default(),
-            running: state.running.unwrap_or_default(),
-            paused: state.paused.unwrap_or_default(),
-            pid: state.pid.and_then(|pid| u32::try_from(pid).ok()).filter(|pid| *pid > 0),
-            exit_code: state.exit_code.unwrap_or_default(),
-            out_of_memory: state.oom_killed.unwrap_or_default(),
-            error: state.error.unwrap_or_default(),
+            id,
+            running: state.running,
+            paused: state.paused,
+            pid: if state.pid > 0 { Some(state.pid) } else { None },
+            exit_code: state.exit_code,
+            out_of_memory: state.oom_killed,
+            error: state.error,
         })
     }
 

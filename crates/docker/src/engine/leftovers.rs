@@ -4,9 +4,9 @@
 use super::owner_labels::{OUTER_RUN, RUN, standing};
 use super::{DockerError, Engine, OwnerState};
 use bollard::query_parameters::{
-    ListContainersOptions, ListNetworksOptions, ListVolumesOptions, RemoveContainerOptions,
-    RemoveVolumeOptions,
+    ListNetworksOptions, ListVolumesOptions, RemoveContainerOptions, RemoveVolumeOptions,
 };
+use serde::Deserialize;
 use std::collections::HashMap;
 use std::time::Duration;
 use vaultquake_client::wait_until;
@@ -21,6 +21,15 @@ pub struct LabelledObject {
     pub name: String,
     id: String,
     labels: HashMap<String, String>,
+}
+
+/// Without its state, of which Podman has names that `bollard` refuses.
+#[derive(Deserialize)]
+#[serde(rename_all = "PascalCase")]
+struct ListedContainer {
+    id: String,
+    names: Option<Vec<String>>,
+    labels: Option<HashMap<String, String>>,
 }
 
 const GONE_WITHIN: Duration = Duration::from_secs(20);
@@ -45,13 +54,12 @@ impl Engine {
             id: id.to_owned(),
             labels,
         };
-        let options =
-            ListContainersOptions { all: true, filters: filters.clone(), ..ListContainersOptions::default() };
-        let containers = self.api.list_containers(Some(options)).await;
+        let with_label = format!("/containers/json?all=true&filters=%7B%22label%22%3A%5B%22{RUN}%22%5D%7D");
+        let containers = self.address.get::<Vec<ListedContainer>>(&with_label).await;
         let containers = containers.map_err(DockerError::failed("list its containers"))?;
         let containers = containers.into_iter().map(|found| {
             let name = found.names.unwrap_or_default().into_iter().next().unwrap_or_default();
-            let id = found.id.unwrap_or_default();
+            let id = found.id;
             ours(
                 "container",
                 if name.is_empty() { &id } else { &name },
