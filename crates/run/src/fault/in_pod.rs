@@ -24,8 +24,7 @@ pub struct Kubelet {
 impl Kubelet {
     pub(crate) fn new(pods: Arc<Pods>, scenario: &Scenario) -> Self {
         // Further steps and expected alerts rely on a node that stays away until its heal.
-        let restarts_killed = matches!(&scenario.timeline[..], [step] if !step.stays_down())
-            && !scenario.expects(ObjectiveId::Alerts.name());
+        let restarts_killed = scenario.timeline.len() == 1 && !scenario.expects(ObjectiveId::Alerts.name());
         Self { pods, restarts_killed }
     }
 
@@ -33,7 +32,9 @@ impl Kubelet {
     pub(crate) fn fault(&self, step: &Step, plain: Box<dyn Fault>) -> Box<dyn Fault> {
         let pods = self.pods.clone();
         match step.fault {
-            FaultKind::Kill if self.restarts_killed => Box::new(ProcessDies { pods, plain }),
+            FaultKind::Kill if !step.stays_down() => {
+                Box::new(ProcessDies { pods, plain, is_restarted: self.restarts_killed })
+            }
             FaultKind::Evict => {
                 Box::new(PodDeleted { pods, plain: Box::new(PerNode(EndProcess::Stop)), is_replaced: true })
             }
@@ -64,6 +65,8 @@ async fn start_container(context: &FaultContext, node: &NodeId, applied: &mut Ap
 struct ProcessDies {
     pods: Arc<Pods>,
     plain: Box<dyn Fault>,
+    /// Otherwise the server stays away, but the service does not suffer from that.
+    is_restarted: bool,
 }
 
 impl JointFault for ProcessDies {
@@ -75,9 +78,15 @@ impl JointFault for ProcessDies {
         let mut injected = self.plain.inject(context, id, nodes).await;
         // A step that kills several nodes stands for the loss of a zone or of the quorum.
         if let ([node], Ok(applied)) = (nodes, &mut injected.applied)
-            && self.pods.pod(node).is_some_and(|mut pod| pod.take_first_restart())
+            && self.pods.pod(node).is_some_and(|mut pod| !self.is_restarted || pod.take_first_restart())
         {
-            start_container(context, node, applied).await;
+            if self.is_restarted {
+                start_container(context, node, applied).await;
+            } else {
+                sleep(KUBELET_NOTICES).await;
+                change(&self.pods, node, Pod::remove_label);
+                applied.evidence += "; its pod lost the leader's label, as after a restart by the kubelet";
+            }
         }
         injected
     }

@@ -70,6 +70,11 @@ impl Pod {
         *self = Self::in_phase(Phase::Gone);
     }
 
+    /// A server does so when it starts.
+    pub fn remove_label(&mut self) {
+        self.is_active = false;
+    }
+
     pub fn lose_machine(&mut self, now: Instant) {
         self.phase = Phase::MachineLost(now);
     }
