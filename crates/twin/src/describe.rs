@@ -373,11 +373,11 @@ impl<'d> Description<'d> {
         let unread =
             deployment.unread.iter().filter(|file| file.contradiction().is_none()).map(|file| &file.path);
         let clients = deployment.clients.iter().map(|client| &client.source.file);
-        let unused: Vec<_> =
+        let unused: BTreeSet<_> =
             unread.chain(clients).chain(deployment.not_understood.iter().map(|file| &file.path)).collect();
         if !unused.is_empty() {
-            let names = file_names(unused);
-            self.origins.stand_in(format!("a twin without {names} (`assess --plan` says why)"));
+            let files = counted(unused.len() as u64, "other file");
+            self.origins.stand_in(format!("defaults in place of {files} (`assess --plan` has the names)"));
         }
     }
 

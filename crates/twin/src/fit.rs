@@ -45,8 +45,12 @@ impl ClusterDescription for Twin {
         let mut scenario = load_scenario_given(path, Some(&self.spec), rules).map_err(|errors| {
             let mut problems: Vec<_> = errors.diagnostics.into_iter().map(|error| error.message).collect();
             problems.dedup();
-            let subject = if self.is_whole() { "cluster" } else { "configuration" };
-            format!("it does not work with your {subject}: {}", problems.join("; "))
+            let problems = problems.join("; ");
+            if self.is_whole() {
+                problems
+            } else {
+                format!("it does not work with your configuration: {problems}")
+            }
         })?;
         let has_named_rules = rules.is_some() || self.spec.blueprint.is_some() && self.alert_rules.is_none();
         if self.is_whole() && !has_named_rules && shipped_name(path).is_some() {

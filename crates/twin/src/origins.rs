@@ -190,6 +190,6 @@ fn add_limits(scenario: &Scenario, of_run: &mut Origins) {
         of_run.yours(format!("the limit of {}", ids(&promised)));
     }
     if !default.is_empty() {
-        of_run.stand_in(format!("the limit of {}", ids(&default)));
+        of_run.stand_in(format!("the default limit of {}", ids(&default)));
     }
 }
