@@ -16,7 +16,7 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::options::{AssessOptions, CheckFormat};
-use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::progress_output::{Console, reading};
 use vaultquake_driver::schedule::{BusyShare, Slots};
 use vaultquake_driver::writable_folders::check_out;
 use vaultquake_intake::{Deployment, Facts, UnreadFile};
@@ -42,7 +42,9 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
             path.display()
         ));
     }
-    let survey = match (vaultquake_intake::survey_with(&paths, &[], record.as_ref()), &options.write) {
+    let survey = console
+        .line_if_slow(&reading(&paths), || vaultquake_intake::survey_with(&paths, &[], record.as_ref()));
+    let survey = match (survey, &options.write) {
         (Ok(survey), _) => survey,
         (Err(error), Some(sheet)) if error.lacks_facts() => {
             print_json(&serde_json::json!({ "facts": Facts::default().sheet() }));

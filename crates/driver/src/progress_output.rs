@@ -3,16 +3,26 @@
 use crate::error::CommandError;
 use crate::frontend::{self, Frontend, PhaseBar, errln};
 use crate::long_run_status::{describe, in_seconds, next_line_at};
+use std::path::PathBuf;
+use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::lock::{self, MachineLock};
 use vaultquake_model::Phase;
 use vaultquake_run::runner::{Progress, RunStatus};
 
+const SLOW_AFTER: Duration = Duration::from_secs(5);
+
 /// Shared by everything that a command prints while it runs.
 pub struct Console {
     began: Instant,
     is_silent: bool,
+}
+
+/// The line for the time in which the files of a deployment are read.
+pub fn reading(paths: &[PathBuf]) -> String {
+    let paths: Vec<_> = paths.iter().map(|path| path.display().to_string()).collect();
+    format!("still reading {}", paths.join(", "))
 }
 
 impl Console {
@@ -32,6 +42,20 @@ impl Console {
     /// Prints a permanent line, above any progress bars.
     pub fn line(&self, text: &str) {
         self.block(|| errln!("{:7.2}s  {text}", self.began.elapsed().as_secs_f64()));
+    }
+
+    /// Does the work, and prints the line once if it takes long.
+    pub fn line_if_slow<T>(&self, text: &str, work: impl FnOnce() -> T) -> T {
+        let (working, ended) = mpsc::channel::<()>();
+        std::thread::scope(|scope| {
+            scope.spawn(move || {
+                if ended.recv_timeout(SLOW_AFTER) == Err(RecvTimeoutError::Timeout) {
+                    self.line(text);
+                }
+            });
+            let _working = working;
+            work()
+        })
     }
 
     /// Prints a block without a progress bar or lines of other runs in between.

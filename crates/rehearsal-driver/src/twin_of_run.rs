@@ -6,7 +6,7 @@ use vaultquake_driver::cluster_description::ClusterDescription;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::options::RunOptions;
-use vaultquake_driver::progress_output::Console;
+use vaultquake_driver::progress_output::{Console, reading};
 use vaultquake_driver::snapshot_sandbox::SnapshotSandbox;
 use vaultquake_driver::twin_of_run::{TwinOfRun, check_data_options};
 use vaultquake_model::TrafficSource;
@@ -18,13 +18,15 @@ pub fn read_twin(
     terminal: &Arc<Console>,
     interrupts: &Arc<Interrupts>,
 ) -> Result<TwinOfRun, CommandError> {
-    let sources = Sources::read(TwinFlags {
+    let flags = TwinFlags {
         like: options.like.clone(),
         config: options.config.clone(),
         server: options.server.typed().or(options.from.clone()),
         copy: options.copy.clone(),
         audit_logs: options.traffic.clone(),
-    })?;
+    };
+    let paths = [&options.like.like[..], &options.config[..]].concat();
+    let sources = terminal.line_if_slow(&reading(&paths), || Sources::read(flags))?;
     let sources = sources.with_named_data()?;
     let with_data = RunOptions {
         copy: sources.flags.copy.clone(),
