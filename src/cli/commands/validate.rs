@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use vaultquake_cli::args::ValidateArgs;
+use vaultquake_cli::args::{Command, ValidateArgs};
 use vaultquake_client::describe_pem;
 use vaultquake_cluster::backend::attach::tls_of;
 use vaultquake_cluster::sandbox::OperatorSeal;
@@ -15,7 +15,7 @@ use vaultquake_driver::accept_file::AcceptFile;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios};
-use vaultquake_driver::options::Shard;
+use vaultquake_driver::options::{LikeOptions, RunOptions, ServerChoice, Shard};
 use vaultquake_driver::suite;
 use vaultquake_input::client_path::parse_secrets;
 use vaultquake_input::{
@@ -34,7 +34,14 @@ type Checked = Result<String>;
 
 /// `seed`, `date` and `shard` choose the runs of a suite, and `seed` the random faults of a scenario.
 pub fn validate(args: &ValidateArgs) -> Exit {
-    let ValidateArgs { ref paths, seed, date, shard } = *args;
+    let ValidateArgs { ref paths, seed, date, shard, ref like, ref env } = *args;
+    if !like.is_empty() {
+        let like = LikeOptions { like: like.clone(), env: env.clone() };
+        let paths = paths.clone();
+        let server = ServerChoice::of_the_twin();
+        let plan = RunOptions { paths, seed, date, shard, like, server, plan: true, ..RunOptions::default() };
+        return vaultquake_cli::commands::dispatch(Command::Run(plan.into()));
+    }
     let files = match scenario::find_named(paths).and_then(|paths| scenario::find_files(&paths)) {
         Ok(files) => files,
         Err(errors) => {

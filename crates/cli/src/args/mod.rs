@@ -207,6 +207,12 @@ pub struct ValidateArgs {
     /// For a suite: the shard to plan, as for `run`
     #[arg(long, value_name = "K/N")]
     pub shard: Option<Shard>,
+    /// Plan the scenarios or the suite for a twin of your cluster, as `run --plan` does. May be repeated
+    #[arg(value_parser = path_parser(), long, value_name = "PATH")]
+    pub like: Vec<PathBuf>,
+    /// For --like: name of the deployment, if the files have several
+    #[arg(long, value_name = "NAME", requires = "like")]
+    pub env: Option<String>,
 }
 
 #[derive(Args)]

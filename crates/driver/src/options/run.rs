@@ -132,6 +132,11 @@ pub struct ServerChoice {
 }
 
 impl ServerChoice {
+    /// As with `--like` and without `--server`.
+    pub fn of_the_twin() -> Self {
+        Self { server: String::new(), allow_unpinned: false }
+    }
+
     /// As far as its name shows it, before the program has been looked for.
     pub fn product(&self) -> vaultquake_model::Product {
         use vaultquake_model::Product::{OpenBao, Vault};
