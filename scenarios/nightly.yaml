@@ -1,6 +1,12 @@
 # The scenarios of one night. Groups with `per_night` rotate, by date or by `--seed`. If the time is too short, the last
-# groups are left out, and come earlier on their next turn. `vaultquake validate scenarios/nightly.yaml` shows tonight's plan.
-# It lacks `kubernetes/`, `migration/`, most of `storage/`, two scenarios of `clients/` and `takeover/many-leases`.
+# groups are left out, and come earlier on their next turn. `vaultquake run nightly --plan` shows tonight's plan.
+#
+# These scenarios are in no group:
+# - `kubernetes/` needs a cluster of Kubernetes. The twin of such a cluster adds `pod-evicted` and `node-lost` by itself.
+# - `migration/` needs both Vault and OpenBao, and is for the day on which you move from one to the other.
+# - The rest of `storage/` tests Consul and PostgreSQL. A twin runs the scenarios below on its own storage.
+# - `clients/applications` is for `--app`, and judges no server.
+# - `clients/agent-locked-out` and `takeover/many-leases` show failures, so they always fail.
 kind: suite
 name: nightly
 summary: >-
@@ -91,7 +97,6 @@ groups:
     scenarios: [systems]
     per_night: 2
   - name: clients
-    # `agent-locked-out` shows an outage, so it always fails.
     scenarios:
       - clients/agent-logs-in-again.yaml
       - clients/bao-leader-kill.yaml

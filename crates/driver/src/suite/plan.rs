@@ -360,9 +360,7 @@ pub(super) mod tests {
             seen.extend(plan.tonight.iter().map(|entry| entry.planned.path.clone()));
         }
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../scenarios");
-        // Not every machine can get HashiCorp Vault, or has a Kubernetes.
-        // `many-leases` and `agent-locked-out` show failures. `applications` is for `--app`, and judges no
-        // server.
+        // The suite's file gives the reasons.
         let elsewhere = [
             "migration",
             "storage",
