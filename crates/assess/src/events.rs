@@ -71,7 +71,10 @@ pub fn describe(event: Event) -> Description {
         }
         Event::PowerLoss => ("Power loss", "a power loss", 0.02, Some(600.0), NewLeader, Fault),
         Event::RollingRestart => ("Rolling restart", "a rolling restart", 2.0, None, NewLeader, Fault),
-        Event::Partition => ("Leader cut off", "a network partition", 0.25, None, Failover, Fault),
+        Event::Partition => {
+            let per_month = vaultquake_model::ErrorBudget::PARTITIONS_PER_MONTH;
+            ("Leader cut off", "a network partition", per_month, None, Failover, Fault)
+        }
         Event::FollowerLost => ("Standby lost", "a lost standby", 2.0, None, StandbyLost, Fault),
         Event::DiskFull => ("Data disk full", "a full data disk", 0.02, None, NewLeader, Fault),
         Event::SlowLink => ("Slow link", "a slow link", 1.0, None, SameLeader, Fault),

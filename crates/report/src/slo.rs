@@ -96,16 +96,48 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
     let news =
         news.or(suspected.map(|row| Lead.text(format!("{} may be worse: {}.", row.item, row.summary))));
     let first_night = if slo.earlier_nights == 0 { Some(Normal.text(FIRST_NIGHT)) } else { None };
+    let is_quiet = slo.verdict == Some(Verdict::Pass) && slo.fail_on == FailOn::News && news.is_none();
     group![
         news,
+        is_quiet.then(|| Lead.text("The night found no new failure, regression or safety violation.")),
         Lead.text(Text::from(slo.gaps.join("; ")).between("The night cannot pass: ", ".")),
         Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")),
         slo_measures::summary(&slo.measures),
         Lead.text(promises),
         reason_for_colour(slo).map(|reason| Normal.text(reason)),
+        next_step(slo, format).map(|step| Normal.text(with_code(&format!("Next: {step}."), format))),
         first_night,
         old_history(slo).map(|sentences| Normal.text(sentences)),
     ]
+}
+
+/// The most urgent thing to do. `None` if the night asks for nothing.
+fn next_step(slo: &SloReport, format: Format) -> Option<String> {
+    let (place, page) = if format == Format::Terminal { ("above", " in index.html") } else { ("below", "") };
+    let is_missed = |row: &PromiseRow| row.status == PromiseStatus::Missed && row.accepted.is_none();
+    if let Some(first) = slo.findings.iter().find(|finding| finding.decides) {
+        let evidence =
+            if first.folder.is_some() { "open the run under \"What is new\"" } else { "read \"Promises\"" };
+        return Some(match first.key.kind {
+            FindingKind::Error | FindingKind::Inconclusive => {
+                format!("{evidence}{page}, remove the cause, and run the night again")
+            }
+            _ => format!(
+                "{evidence}{page}, and then mend the cause or accept `{}` with `--accept`",
+                first.key.check
+            ),
+        });
+    }
+    if slo.are_promises_own && slo.promises.iter().any(is_missed) {
+        return Some("change the cluster or the promise that it misses".into());
+    }
+    if slo_measures::lines_to_promise(slo, format).is_some() {
+        return Some(format!("make these figures promises, with the lines for `vaultquake.yaml` {place}"));
+    }
+    if slo.twin.is_none() && !slo.are_promises_own {
+        return Some("test your own deployment, by adding `--like` and the folder with its files".into());
+    }
+    None
 }
 
 /// A cache of a CI service can return the history of any earlier night.
@@ -151,7 +183,7 @@ pub(crate) fn body(slo: &SloReport, format: Format) -> Block {
     let more = crate::document::more(server_bugs.len(), FINDINGS_MAX, "in slo.json");
     let server_bugs = crate::document::list(server_bugs.into_iter().take(FINDINGS_MAX));
     group![
-        Main.titled("Promises", promised),
+        Main.titled("Promises", group![slo_measures::availability_basis(slo), promised]),
         Main.titled("What is new", news),
         (!slo.costs.is_empty() && format != Format::Terminal)
             .then(|| Main.titled("What each fault costs the clients", costs(slo))),
@@ -231,7 +263,7 @@ fn promises(slo: &SloReport, format: Format) -> Block {
             || Folded.titled(format!("{} more that hold or are undecided", folded.len()), table(&folded))
         ),
         Small.text(
-            Text::from("Each figure but the month's is that of the worst run. ")
+            Text::from("A time is that of the worst run, unless its row pools the requests of several. ")
                 + Text::from(if has_one_source { &first.source } else { "" }).between("Source: ", ". ")
                 + Text::from(untested).between("Not tested tonight: ", ".")
         ),
@@ -377,16 +409,20 @@ fn benchmarks(slo: &SloReport) -> Block {
 }
 
 fn costs(slo: &SloReport) -> Table {
+    let columns = [("Scenario", Prose), ("Route", Short), ("Cost", Number), ("Allowed a month", Number)];
+    let has_budget = slo.costs.iter().any(|cost| cost.allowed_per_month.is_some());
+    let count = if has_budget { columns.len() } else { columns.len() - 1 };
     let rows = slo.costs.iter().map(|cost| {
         let allowed = match cost.allowed_per_month {
             Some(count) if !cost.is_lower_bound => count.floor().to_string(),
             _ => "–".into(),
         };
         let until = if cost.is_lower_bound { ", until the heal" } else { "" };
-        row![&cost.item, &cost.route, format!("{:.1} s{until}", cost.cost_s), allowed]
+        let mut row = row![&cost.item, &cost.route, format!("{:.1} s{until}", cost.cost_s), allowed];
+        row.cells.truncate(count);
+        row
     });
-    Table::new(&[("Scenario", Prose), ("Route", Short), ("Cost", Number), ("Allowed a month", Number)], rows)
-        .layout(Layout::Compact)
+    Table::new(&columns[..count], rows).layout(Layout::Compact)
 }
 
 /// Only what decides the night fails, so that a CI service shows the same colour as the exit code.

@@ -2,25 +2,33 @@
 
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::{Block, Format, group, with_code};
-use crate::number_format::{duration, latency, percent, three_digits};
-use vaultquake_model::{ErrorBudget, NightMeasures, SloReport};
+use crate::number_format::{duration, latency, percent};
+use vaultquake_model::{ErrorBudget, NightMeasures, ObjectiveId, SloReport};
 
 /// The usual promises of availability, the strictest first.
 const USUAL_SLOS: [f64; 5] = [99.99, 99.95, 99.9, 99.5, 99.0];
 /// A promise leaves room for so many times what one night has measured.
 const ROOM: f64 = 2.0;
+/// A failover that is slower than the benchmark's by less is not named.
+const SAME_S: f64 = 1.0;
 
 /// What clients lose, in a sentence for each measure that has a figure.
 pub(crate) fn summary(measures: &NightMeasures) -> Option<Block> {
     let mut sentences = Vec::new();
     if let Some(seconds) = measures.failover_s {
-        sentences
-            .push(format!("In a failover, clients were not served for up to {}.", duration(seconds * 1e3)));
+        let slower = measures.slowest_failover.as_ref().filter(|slowest| slowest.seconds > seconds + SAME_S);
+        let slower = slower.map(|it| format!(", and in {} for {}", it.scenario, duration(it.seconds * 1e3)));
+        let usual = duration(seconds * 1e3);
+        sentences.push(format!(
+            "In a failover, clients were not served for up to {usual}{}.",
+            slower.unwrap_or_default()
+        ));
     }
     if let Some(availability) = measures.availability_percent {
-        let failures = three_digits(measures.failures_per_month);
+        let at_most = if measures.is_availability_upper_bound { "at most " } else { "" };
+        let availability = percent(availability);
         sentences
-            .push(format!("With {failures} of them a month, availability is {}.", percent(availability)));
+            .push(format!("At the assumed rates of faults, a month is {at_most}{availability} available."));
     }
     if let Some((p50, p99)) = measures.read_p50_us.zip(measures.read_p99_us) {
         sentences.push(format!(
@@ -30,6 +38,17 @@ pub(crate) fn summary(measures: &NightMeasures) -> Option<Block> {
         ));
     }
     if sentences.is_empty() { None } else { Some(Lead.text(sentences.join(" "))) }
+}
+
+/// How the month was charged. `None` if the row of a promise says that.
+pub(crate) fn availability_basis(slo: &SloReport) -> Option<Block> {
+    let note = &slo.measures.availability_note;
+    let is_promised = slo.promises.iter().any(|row| row.id == ObjectiveId::Availability.name());
+    if is_promised || note.is_empty() {
+        None
+    } else {
+        Some(Normal.text(format!("Availability in a month: {note}.")))
+    }
 }
 
 /// `None` unless the night is on a twin, and has a figure for a measure without a promise.
@@ -49,7 +68,7 @@ pub(crate) fn lines_to_promise(slo: &SloReport, format: Format) -> Option<Block>
     }
     let advice =
         "To hold later nights to these figures, with room for twice as much, add to `vaultquake.yaml`:";
-    Some(group![Normal.text(with_code(advice, format)), Block::Command(lines.join("\n"))])
+    Some(group![Normal.text(with_code(advice, format)), Block::Script(lines)])
 }
 
 fn slo_line(measures: &NightMeasures) -> Option<String> {
@@ -59,7 +78,8 @@ fn slo_line(measures: &NightMeasures) -> Option<String> {
 }
 
 fn failover_line(measures: &NightMeasures) -> Option<String> {
-    Some(format!("failover: {}s", (ROOM * measures.failover_s?).ceil()))
+    let slowest_s = measures.slowest_failover.as_ref().map_or(0.0, |slowest| slowest.seconds);
+    Some(format!("failover: {}s", (ROOM * measures.failover_s?.max(slowest_s)).ceil()))
 }
 
 fn latency_line(measures: &NightMeasures) -> Option<String> {
@@ -77,10 +97,14 @@ mod tests {
     fn the_lines_leave_room_for_twice_what_was_measured() {
         let measures = NightMeasures {
             availability_percent: Some(ErrorBudget::availability_percent(200.0)),
-            failures_per_month: 10.0,
-            failover_s: Some(20.2),
+            failover_s: Some(11.0),
+            slowest_failover: Some(vaultquake_model::SlowestFailover {
+                scenario: "cut-off".into(),
+                seconds: 20.2,
+            }),
             read_p50_us: Some(1_900),
             read_p99_us: Some(5_100),
+            ..NightMeasures::default()
         };
         let lines = [slo_line, failover_line, latency_line].map(|line| line(&measures).unwrap());
         assert_eq!(lines, ["slo: 99.95", "failover: 41s", "read_latency: { p50: 4ms, p99: 11ms }"]);

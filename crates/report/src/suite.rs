@@ -98,13 +98,15 @@ fn counts(report: &SuiteReport, shards: &Shards) -> String {
     text
 }
 
-fn about(report: &SuiteReport, shards: &Shards) -> String {
-    let SuiteReport { suite, night, server, within, .. } = report;
+fn about(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> String {
+    let SuiteReport { suite, within, .. } = report;
+    let server = slo.and_then(|slo| slo.server.as_ref());
+    let server = server.map_or_else(|| report.server.clone(), labels::server_name);
     let took = number_format::duration(report.elapsed_ms);
     let within = number_format::duration(within.as_ms());
     let started = report.started_at.strftime("%Y-%m-%d %H:%M UTC");
     let suite = if shards.label.is_empty() { suite.clone() } else { format!("{suite}, {}", shards.label) };
-    format!("suite {suite}, rotation {night}, {server}, began {started}, took {took} of {within}")
+    format!("suite {suite}, {server}, began {started}, took {took} of {within}")
 }
 
 /// The most serious results first.
@@ -154,7 +156,7 @@ pub fn shards_markdown(report: &SuiteReport, shards: &Shards, slo: Option<&SloRe
     let summary = group![
         Block::Title(format!("{} {}", sign(gravest(report, slo).0), headline(report, shards, slo))),
         slo.map(|slo| group![slo::lead(slo, Format::Markdown), slo::body(slo, Format::Markdown)]),
-        Normal.text(about(report, shards) + "."),
+        Normal.text(about(report, shards, slo) + "."),
         table(&others),
         (!passed.is_empty()).then(|| Folded.titled(format!("{} passed", passed.len()), table(&passed))),
         not_run(report, LEFT_OUT_MAX),
@@ -228,7 +230,7 @@ pub fn shards_terminal(
             Block::Gap,
             verdict,
             slo.map(|slo| slo::lead(slo, Format::Terminal)),
-            Line.text(about(report, shards))
+            Line.text(about(report, shards, slo))
         ],
         colour,
     )
@@ -251,7 +253,7 @@ pub fn page(report: &SuiteReport, shards: &Shards, slo: Option<&SloReport>) -> B
     let runs = group![Table::new(&columns, rows).layout(Layout::Compact), not_run(report, usize::MAX)];
     let (verdict, word) = gravest(report, slo);
     let counts = counts(report, shards);
-    let about = about(report, shards);
+    let about = about(report, shards, slo);
     let head = match slo {
         Some(slo) => group![slo::lead(slo, Format::Html), Small.text(format!("{counts}; {about}"))],
         None => group![Lead.text(counts), Normal.text(about), Small.text(&report.summary)],

@@ -322,6 +322,8 @@ impl<'d> Description<'d> {
         spec.promises = objectives(&deployment.promises);
         spec.failures_per_month =
             deployment.promises.events_per_month.get(&intake::Event::LeaderLost).copied();
+        spec.partitions_per_month =
+            deployment.promises.events_per_month.get(&intake::Event::Partition).copied();
         spec.faults_per_month = faults_of_pods(deployment, spec.balancer.as_ref());
         spec.autopilot = match operations.autopilot() {
             Some(known) if storage.is_raft() => known.value.clone(),

@@ -162,6 +162,7 @@ fn passed_slo() -> SloReport {
         fail_on: FailOn::News,
         verdict: Some(Verdict::Pass),
         twin: None,
+        server: None,
         promises: statuses.map(promise).into(),
         findings: Vec::new(),
         changes: Vec::new(),
@@ -194,10 +195,10 @@ fn the_headline_of_a_night_without_news_has_open_promises_and_a_missing_history(
 fn a_night_without_promises_has_figures_and_the_lines_that_would_promise_them() {
     let measures = vaultquake_model::NightMeasures {
         availability_percent: Some(99.9995),
-        failures_per_month: 1.0,
         failover_s: Some(13.0),
         read_p50_us: Some(1_900),
         read_p99_us: Some(5_100),
+        ..Default::default()
     };
     let slo = SloReport { promises: Vec::new(), twin: Some(Default::default()), measures, ..passed_slo() };
     let shards = report::Shards::default();
@@ -209,6 +210,8 @@ fn a_night_without_promises_has_figures_and_the_lines_that_would_promise_them() 
         for expected in ["not served for up to 13", "slo: 99.99", "failover: 26s", "p99: 11ms"] {
             assert!(text.contains(expected), "{expected}: {text}");
         }
+        let has_its_own_line = text.lines().any(|line| line.trim() == "failover: 26s");
+        assert!(has_its_own_line, "{text}");
     }
 }
 

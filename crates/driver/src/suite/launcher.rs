@@ -123,8 +123,9 @@ impl Launcher {
             RunOutcome::Judged { result, details, folder, .. } => {
                 let scenario = &entry.planned.scenario;
                 let judge = &details.judge;
-                let measured =
+                let mut measured =
                     Measured::new(scenario, judge.run(), *result, &details.charts, &judge.validity());
+                measured.latencies = judge.latency_samples();
                 (Ok(measured), Some(folder))
             }
         };

@@ -163,6 +163,7 @@ fn plan_for(cluster: &TwinOfRun, mut suite: LoadedSuite, is_built_in: bool) -> R
     if is_built_in {
         suite.keep_to(product);
         suite.add_events(&twin.spec().faults_per_month)?;
+        suite.keep_measures_together();
     }
     if options.to.is_some() || is_built_in && (twin.is_whole() || product != Product::OpenBao) {
         suite.upgrade_from(&options.server.server, product, options.to.clone());

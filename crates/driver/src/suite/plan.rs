@@ -21,6 +21,8 @@ use vaultquake_scenario::{estimated_duration, find_named, load_suite_and_policy}
 const OF_EVENTS: [(FaultKind, &str); 2] =
     [(FaultKind::Evict, "kubernetes/pod-evicted"), (FaultKind::LoseHost, "kubernetes/node-lost")];
 
+const OF_PARTITIONS: &str = "partition/leader-isolated";
+
 /// The night for which the rotation and the seeds are determined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Night {
@@ -104,6 +106,8 @@ impl Plan {
 pub struct LoadedSuite {
     pub policy: SuitePolicy,
     has_guessed_upgrade: bool,
+    /// The names of scenarios that give a figure only together.
+    in_one_shard: BTreeSet<String>,
     suite: Suite,
     groups: Vec<Vec<(SuiteItem, LoadedScenario)>>,
 }
@@ -120,7 +124,7 @@ impl LoadedSuite {
         let (suite, policy) = load_suite_and_policy(path)?;
         let groups = suite.groups.iter().map(|group| items(group, rules)).collect::<Result<_, _>>();
         let groups = groups.explain(|error| format!("{}: {error}", path.display()))?;
-        Ok(Self { suite, policy, groups, has_guessed_upgrade: false })
+        Ok(Self { suite, policy, groups, has_guessed_upgrade: false, in_one_shard: BTreeSet::new() })
     }
 
     pub fn has_upgrade(&self) -> bool {
@@ -164,6 +168,15 @@ impl LoadedSuite {
         self.groups.insert(1, items(&group, &[])?);
         self.suite.groups.insert(1, group);
         Ok(())
+    }
+
+    /// The month is charged with the benchmark and the events, and a latency pools the benchmark's runs. So
+    /// they stay in one shard.
+    pub fn keep_measures_together(&mut self) {
+        let of_events = OF_EVENTS.iter().map(|(_, path)| *path).chain([OF_PARTITIONS]);
+        let events = of_events.filter_map(|path| path.rsplit('/').next()).map(str::to_owned);
+        let benchmark = self.groups.first().into_iter().flatten().map(|(item, _)| item.scenario.clone());
+        self.in_one_shard = benchmark.chain(events).collect();
     }
 
     pub fn plan(self, night: Night, shard: Option<Shard>) -> Result<Plan> {
@@ -231,7 +244,10 @@ impl LoadedSuite {
         let mut plan = self.in_night(night);
         // Runs that could get the same folder name stay together, so that the shards' folders can be copied
         // into one.
-        let name = |entry: &SuiteEntry| (entry.item.scenario.clone(), entry.seed);
+        let name = |entry: &SuiteEntry| {
+            let is_together = self.in_one_shard.contains(&entry.item.scenario);
+            if is_together { None } else { Some((entry.item.scenario.clone(), entry.seed)) }
+        };
         let mut work = BTreeMap::<_, Duration>::new();
         plan.tonight.iter().for_each(|entry| *work.entry(name(entry)).or_default() += entry.estimate);
         let numbers = shard.assign(&work.values().copied().collect::<Vec<_>>())?;
@@ -336,6 +352,18 @@ pub(super) mod tests {
         let added = plan.tonight.iter().filter(|entry| entry.item.group == "kubernetes");
         assert_eq!(added.map(|entry| &*entry.item.scenario).collect::<Vec<_>>(), ["node-lost"]);
         assert_eq!(plan.suite.groups[0].name, "benchmark");
+    }
+
+    #[test]
+    fn one_shard_has_the_benchmark_and_the_events_of_the_month() {
+        let mut suite = LoadedSuite::read(&vaultquake_scenario::shipped_suites()[0], &[]).unwrap();
+        suite.add_events(&[(FaultKind::Evict, 1.0)]).unwrap();
+        suite.keep_measures_together();
+        let plan = suite.plan(Night::new(Some(1), None), Some("1/6".parse().unwrap())).unwrap();
+        let shards = plan.split.unwrap().items;
+        let names = ["leader-kill", "light-load", "leader-isolated", "pod-evicted"];
+        let has_one = |items: &&Vec<SuiteItem>| items.iter().any(|item| names.contains(&&*item.scenario));
+        assert_eq!(shards.iter().filter(has_one).count(), 1);
     }
 
     #[test]

@@ -1,13 +1,13 @@
 //! What a night is held to, before anything runs: its promises, its benchmark, and what the team has
 //! accepted.
 
-use super::plan::Plan;
+use super::plan::{Plan, SuiteEntry};
 use crate::accept_file::AcceptFile;
 use crate::load_scenarios::LoadedScenario;
 use crate::twin_of_run::TwinOfRun;
 use vaultquake_judge::night::NightEvidence;
-use vaultquake_model::{AcceptedCheck, Objective, ObjectiveId, ServiceLevel};
-use vaultquake_scenario::shipped_name;
+use vaultquake_model::{AcceptedCheck, ErrorBudget, FaultKind, Objective, ObjectiveId, ServiceLevel};
+use vaultquake_scenario::{ClusterSpec, shipped_name};
 
 /// The promises are those of the first scenario, and all that the user has written. Other built-in scenarios
 /// have the blueprints of other deployments.
@@ -58,12 +58,27 @@ pub fn terms(
         failures_per_month: scenarios
             .first()
             .map_or(1.0, |scenario| scenario.blueprint.assumed_failures_per_month),
-        faults_per_month: twin.spec().faults_per_month.clone(),
+        faults_per_month: faults_per_month(plan, twin.spec()),
         benchmark: plan.suite.groups.first().map(|group| group.name.clone()).unwrap_or_default(),
         accepted,
         unpromised_latencies,
         ..NightEvidence::default()
     }
+}
+
+/// Partitions count if the user has given their rate, or if a scenario of tonight measures one. One in the
+/// benchmark is charged as a failure.
+fn faults_per_month(plan: &Plan, cluster: &ClusterSpec) -> Vec<(FaultKind, f64)> {
+    let is_a_partition =
+        |entry: &&SuiteEntry| entry.planned.scenario.measured_event() == Some(FaultKind::Isolate);
+    let first_partition = plan.tonight.iter().find(is_a_partition);
+    let benchmark = plan.suite.groups.first().map(|group| &group.name);
+    let rate = match first_partition {
+        Some(entry) if Some(&entry.item.group) == benchmark => None,
+        Some(_) => cluster.partitions_per_month.or(Some(ErrorBudget::PARTITIONS_PER_MONTH)),
+        None => cluster.partitions_per_month,
+    };
+    cluster.faults_per_month.iter().copied().chain(rate.map(|rate| (FaultKind::Isolate, rate))).collect()
 }
 
 fn unpromised_latencies(plan: &Plan, promised: &[Objective]) -> Vec<Objective> {
@@ -101,6 +116,17 @@ mod tests {
             let own_suite = terms(&plan, &cluster, Vec::new(), false);
             assert!(own_suite.accepted.is_empty() && own_suite.unpromised_latencies.is_empty());
         }
+    }
+
+    #[test]
+    fn partitions_are_charged_if_the_night_has_one_or_the_user_gives_their_rate() {
+        let mut plan = crate::suite::plan::tests::shipped(0);
+        let stated = ClusterSpec { partitions_per_month: Some(3.0), ..ClusterSpec::default() };
+        assert_eq!(faults_per_month(&plan, &ClusterSpec::default()), [(FaultKind::Isolate, 0.25)]);
+        assert_eq!(faults_per_month(&plan, &stated), [(FaultKind::Isolate, 3.0)]);
+        plan.tonight.truncate(1);
+        assert_eq!(faults_per_month(&plan, &ClusterSpec::default()), []);
+        assert_eq!(faults_per_month(&plan, &stated), [(FaultKind::Isolate, 3.0)]);
     }
 
     #[test]

@@ -9,6 +9,7 @@ const HIGHEST_US: u64 = 3_600_000_000;
 /// The length from which a list is long, and the number of microseconds below which a value is small.
 const COUNTED: usize = 1 << 15;
 
+#[derive(Clone)]
 pub struct Latencies {
     histogram: Histogram<u64>,
 }

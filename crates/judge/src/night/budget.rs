@@ -33,7 +33,7 @@ impl<'n> Charge<'n> {
 
 fn has_only(item: &ItemRuns, kind: FaultKind) -> bool {
     let mut runs = item.runs.iter().flat_map(|run| &run.measured);
-    runs.any(|run| matches!(&run.result.faults[..], [fault] if fault.kind == kind))
+    runs.any(|run| run.cost.is_some() && matches!(&run.result.faults[..], [fault] if fault.kind == kind))
 }
 
 pub(super) fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow) {
@@ -43,15 +43,19 @@ pub(super) fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow
     let Some(first) = Charge::new(night, failures, |item| item.is_benchmark && !has_own_rate(item)) else {
         return;
     };
-    let allowed = budget.allows(first.cost_s).map_or("any number".into(), |count| count.floor().to_string());
-    promise.note = format!(
-        "on average, {} costs {:.1} s; {} % allows {allowed} a month, and this figure assumes {failures}",
-        first.scenario, first.cost_s, budget.target_percent
-    );
+    promise.note = format!("on average, {} costs {:.1} s; ", first.scenario, first.cost_s);
+    // The figure of a night without this promise has the target 0.
+    if budget.target_percent > 0.0 {
+        let allowed =
+            budget.allows(first.cost_s).map_or("any number".into(), |count| count.floor().to_string());
+        promise.note += &format!("{} % allows {allowed} a month, and ", budget.target_percent);
+    }
+    promise.note += &format!("this figure assumes {failures} a month");
     let mut charges = vec![first];
+    let mut unmeasured = Vec::new();
     for &(kind, per_month) in own_rates.iter().filter(|(_, per_month)| *per_month > 0.0) {
         let Some(charge) = Charge::new(night, per_month, |item| has_only(item, kind)) else {
-            promise.note += &format!("; it lacks `{kind}`, which no run has measured");
+            unmeasured.push(format!("`{kind}`"));
             continue;
         };
         promise.note += &format!("; it adds {per_month} of {} at {:.1} s", charge.scenario, charge.cost_s);
@@ -62,7 +66,9 @@ pub(super) fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow
     promise.measured = Some(ErrorBudget::availability_percent(month_s));
     let is_spent = month_s > budget.month_s();
     let charged: Vec<_> = charges.iter().flat_map(|charge| charge.items.iter().copied()).collect();
-    let uncertainty = if !is_spent {
+    let uncertainty = if !is_spent && !unmeasured.is_empty() {
+        Some(format!("no run has measured the fault {}", unmeasured.join(" or ")))
+    } else if !is_spent {
         let is_charged = |item: &ItemRuns| charged.iter().any(|other| other.name == item.name);
         let can_spend = |item: &&ItemRuns| is_charged(item) || has_failed(item) && !has_own_rate(item);
         (charged.iter().copied().find_map(unknown_cost))

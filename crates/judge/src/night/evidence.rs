@@ -2,7 +2,7 @@
 
 use crate::compare::experiment::{Settings, settings};
 use crate::disruption::{Disruption, Meter};
-use crate::verdict::{Cause, Validity};
+use crate::verdict::{Cause, LatencySamples, Validity};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
     AcceptedCheck, ChartData, Entry, Event, FailOn, FaultKind, FindingKey, FindingKind, LoadRow,
@@ -66,6 +66,8 @@ pub struct Measured {
     pub cost: Option<(String, Disruption)>,
     /// The median read of a calm second on the slowest route. `None` for a run with faults.
     pub calm_read_ms: Option<f64>,
+    /// Empty for a run with faults.
+    pub latencies: LatencySamples,
     /// Whether the run went as planned, so that its rows alone decide it.
     pub is_valid: bool,
     /// Whether it is not valid because its cluster did not come back, which is a result too.
@@ -76,7 +78,8 @@ pub struct Measured {
 }
 
 impl Measured {
-    /// `scenario` has the text of the balancers' files, which the run has not saved.
+    /// `scenario` has the text of the balancers' files, which the run has not saved. The caller adds
+    /// `latencies`.
     pub fn new(
         scenario: &Scenario,
         run: &SavedRun,
@@ -89,6 +92,7 @@ impl Measured {
         let settings = cluster_settings(scenario, run, &result);
         Self {
             calm_read_ms: calm_read_ms(&result, charts),
+            latencies: LatencySamples::new(),
             result,
             settings,
             cost,

@@ -1,40 +1,74 @@
 //! Availability, failover time and read latency as the benchmark has measured them, whether or not anybody
 //! has promised them.
 
-use super::evidence::{Measured, Night};
+use super::evidence::{ItemRuns, Measured, Night};
+use super::pooled_latency::pool;
 use super::promises;
 use vaultquake_model::{
-    Bound, Comparison, NightMeasures, Objective, ObjectiveId, Phase, PromiseStatus, Unit, Workload,
+    Bound, Comparison, NightMeasures, Objective, ObjectiveId, ObjectiveRow, PromiseRow, PromiseStatus, Route,
+    SlowestFailover, Unit, Verdict,
 };
 
 pub(super) fn measures(night: &Night) -> NightMeasures {
-    let benchmark = night.items.iter().filter(|item| item.is_benchmark);
-    let runs = benchmark.flat_map(|item| &item.runs).flat_map(|run| &run.measured);
-    let (undisturbed, disturbed): (Vec<&Measured>, Vec<&Measured>) =
-        runs.filter(|run| run.is_valid).partition(|run| run.result.faults.is_empty());
-    let outages = disturbed.iter().filter(|run| run.cost.is_some()).flat_map(|run| &run.result.outages);
-    let is_a_read =
-        |operation: &str| [Workload::Kv1Read, Workload::Kv2Read].iter().any(|it| it.name() == operation);
-    let loads = undisturbed.iter().flat_map(|run| &run.result.load);
-    let reads =
-        loads.filter(|row| row.phase == Phase::Steady.name() && is_a_read(&row.operation) && row.ok > 0);
+    let benchmark = || night.items.iter().filter(|item| item.is_benchmark);
+    let failovers = benchmark().flat_map(valid_runs).filter(|run| run.cost.is_some());
+    let outages = failovers.flat_map(|run| &run.result.outages);
+    let reads = benchmark().flat_map(|item| pool(ObjectiveId::ReadP50.name(), &valid_runs(item)));
+    let reads: Vec<_> = reads.map(|sample| sample.measured).filter(|reads| reads.count() > 0).collect();
+    let month = availability(night);
     NightMeasures {
-        availability_percent: availability_percent(night),
+        availability_percent: month.measured,
+        is_availability_upper_bound: month.status == PromiseStatus::Undecided,
+        availability_note: month.note,
+        slowest_failover: slowest_failover(night),
         failures_per_month: night.evidence.failures_per_month,
         failover_s: outages.map(|outage| (outage.end_ms - outage.start_ms) / 1e3).reduce(f64::max),
-        read_p50_us: reads.clone().map(|row| row.latency_us.p50).max(),
-        read_p99_us: reads.map(|row| row.latency_us.p99).max(),
+        read_p50_us: reads.iter().map(|reads| reads.quantile_us(0.5)).max(),
+        read_p99_us: reads.iter().map(|reads| reads.quantile_us(0.99)).max(),
     }
+}
+
+/// A promised failover time limits these too, so one that is taken from the benchmark alone would fail them.
+fn slowest_failover(night: &Night) -> Option<SlowestFailover> {
+    let is_an_outage = |row: &&ObjectiveRow| {
+        let id = ObjectiveId::from_id(&row.id);
+        row.gating && matches!(id, Some(ObjectiveId::FailoverMttr | ObjectiveId::FailoverRto))
+    };
+    let mut all = Vec::new();
+    for item in &night.items {
+        let passed = item.decided().filter(|run| run.result.verdict == Verdict::Pass && run.cost.is_some());
+        for result in passed.map(|run| &run.result) {
+            let limited_ms = result.objectives.iter().filter(is_an_outage);
+            let limited_ms =
+                limited_ms.filter_map(|row| Some(row.measured? * Unit::from_name(&row.unit)?.as_ms()?));
+            let of_balancer = result.outages.iter().filter(|it| it.route == Route::balancer().to_string());
+            let outages_ms = limited_ms.chain(of_balancer.map(|outage| outage.end_ms - outage.start_ms));
+            all.extend(
+                outages_ms
+                    .map(|ms| SlowestFailover { scenario: item.item.scenario.clone(), seconds: ms / 1e3 }),
+            );
+        }
+    }
+    all.into_iter().reduce(slower)
+}
+
+fn slower(one: SlowestFailover, other: SlowestFailover) -> SlowestFailover {
+    if other.seconds > one.seconds { other } else { one }
+}
+
+fn valid_runs<'n>(item: &ItemRuns<'n>) -> Vec<&'n Measured> {
+    item.runs.iter().flat_map(|run| &run.measured).filter(|run| run.is_valid).collect()
 }
 
 /// For two shards.
 pub(super) fn worst(one: NightMeasures, other: NightMeasures) -> NightMeasures {
+    let percent = |measures: &NightMeasures| measures.availability_percent.unwrap_or(f64::INFINITY);
+    let less_available = if percent(&other) < percent(&one) { &other } else { &one };
     NightMeasures {
-        availability_percent: one
-            .availability_percent
-            .into_iter()
-            .chain(other.availability_percent)
-            .reduce(f64::min),
+        availability_percent: less_available.availability_percent,
+        availability_note: less_available.availability_note.clone(),
+        is_availability_upper_bound: one.is_availability_upper_bound || other.is_availability_upper_bound,
+        slowest_failover: one.slowest_failover.into_iter().chain(other.slowest_failover).reduce(slower),
         failures_per_month: one.failures_per_month,
         failover_s: one.failover_s.into_iter().chain(other.failover_s).reduce(f64::max),
         read_p50_us: one.read_p50_us.max(other.read_p50_us),
@@ -42,16 +76,15 @@ pub(super) fn worst(one: NightMeasures, other: NightMeasures) -> NightMeasures {
     }
 }
 
-/// The month is projected as for a promise. `None` if that would be undecided.
-fn availability_percent(night: &Night) -> Option<f64> {
+/// The month is projected as for a promise.
+fn availability(night: &Night) -> PromiseRow {
     let kept_by_any_month = Objective {
         id: ObjectiveId::Availability.name().into(),
         target: Bound { comparison: Comparison::AtLeast, value: 0.0, unit: Unit::Percent },
         source: String::new(),
         words: None,
     };
-    let row = promises::judge(night, &kept_by_any_month).row;
-    if row.status == PromiseStatus::Holds { row.measured } else { None }
+    promises::judge(night, &kept_by_any_month).row
 }
 
 #[cfg(test)]
@@ -75,6 +108,13 @@ mod tests {
         let measures = nights.evidence.judge(&nights.suite).measures;
         assert_eq!(measures.availability_percent, Some(ErrorBudget::availability_percent(12.0)));
         assert_eq!((measures.failover_s, measures.read_p50_us), (Some(14.0), None));
+
+        nights.evidence.runs.extend(runs(OTHER, &[28.0, 70.0]));
+        let slowest = nights.evidence.judge(&nights.suite).measures.slowest_failover.unwrap();
+        assert_eq!((slowest.scenario.as_str(), slowest.seconds), (OTHER, 28.0));
+        assert!(!measures.is_availability_upper_bound);
+        nights.evidence.faults_per_month = vec![(vaultquake_model::FaultKind::Isolate, 1.0)];
+        assert!(nights.evidence.judge(&nights.suite).measures.is_availability_upper_bound);
 
         nights.evidence.runs = edited(runs(BENCHMARK, &[10.0]), invalidate);
         nights.evidence.runs.extend(runs(OTHER, &[10.0]));

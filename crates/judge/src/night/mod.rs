@@ -11,6 +11,7 @@ mod measures;
 #[cfg(test)]
 mod memory_tests;
 mod observations;
+mod pooled_latency;
 mod promises;
 #[cfg(test)]
 mod property_tests;
@@ -50,12 +51,14 @@ impl NightEvidence {
         };
         let findings = findings::findings(night, &promises, change);
         let against = self.against.as_ref().and_then(|runs| self.settings(runs));
+        let first_run = self.runs.iter().find_map(|run| run.measured.as_ref());
         let mut report = SloReport {
             version: 1,
             started_at: suite.started_at,
             fail_on: self.fail_on,
             verdict: None,
             twin: self.runs.iter().flat_map(|run| &run.measured).find_map(|run| run.result.twin.clone()),
+            server: first_run.and_then(|run| run.result.server.all().first()).cloned(),
             promises: Vec::new(),
             findings: Vec::new(),
             changes: against.map_or(since_last_night, |settings| self.changes_from(settings)),
@@ -100,10 +103,10 @@ impl NightEvidence {
         };
         let report = self.judge(suite);
         let concerns_item = |key: &FindingKey| match key.item.as_str() {
-            "" => report
+            "" => self
                 .promises
                 .iter()
-                .any(|row| row.id == key.check && promises::is_missed_in(&night, row, item)),
+                .any(|promise| promise.id == key.check && promises::is_missed_in(&night, promise, item)),
             _ => night.heir(key).is_some_and(|heir| heir.name == item.name),
         };
         report
@@ -111,6 +114,8 @@ impl NightEvidence {
             .iter()
             .any(|finding| concerns_item(&finding.key) && item.runs.len() < runs_wanted(finding))
             || benchmark::wants_repeat(&night, item)
+            || item.runs.len() < benchmark::CONFIRMING_RUNS_MAX
+                && self.promises.iter().any(|promise| promises::needs_more_requests(&night, promise, item))
     }
 
     /// The history for the next night. Nobody may have read a night that did not end, so it adds only its

@@ -2,13 +2,16 @@
 //!
 //! The runs that expect a promise decide it. If none does, those of the benchmark do, because other scenarios
 //! break promises on purpose. A promise of availability is about a month, so it is judged as an error budget.
+//! The requests of the benchmark's runs are pooled for a latency.
 
 use super::budget::spend;
 use super::costs::budget_of;
 use super::evidence::{ItemRuns, Measured, Night};
 use super::observations::NightObservation;
+use super::pooled_latency::pooled_row;
 use crate::compare::metrics::direction;
-use std::collections::BTreeMap;
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::PromiseStatus::{self, Holds, Missed, Undecided, Untested};
 use vaultquake_model::{
     Direction, Objective, ObjectiveId, ObjectiveRow, PromiseRow, Unit, Verdict, counted,
@@ -63,22 +66,18 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
         }
         return JudgedPromise { row, needs_finding: true, is_expected: false, by_scenario };
     }
-    let mut readings = readings(night, &row);
-    let is_expected = readings.iter().any(|reading| reading.row.gating);
-    let is_undisturbed = |reading: &Reading| reading.run.result.faults.is_empty();
-    if is_expected {
-        readings.retain(|reading| reading.row.gating);
-    } else if needs_the_whole_machine(&row.id) && readings.iter().any(is_undisturbed) {
-        readings.retain(is_undisturbed);
-    }
+    let Deciding { readings, is_expected, undecided_in } = deciding(night, promise);
     sum_up(&readings, &mut row);
+    if !undecided_in.is_empty() {
+        row.note += &format!("; undecided in {}", Vec::from_iter(undecided_in).join(", "));
+    }
     for reading in &readings {
         let scenario = if reading.item.is_benchmark { "" } else { &reading.item.item.scenario };
         let record = by_scenario.entry(scenario.into()).or_default();
         match reading.verdict() {
             Verdict::Fail => {
                 let miss = NightObservation::without_size(summary(&row), None);
-                record.misses.push(miss.with_size_of(reading.row, &reading.run.result));
+                record.misses.push(miss.with_size_of(&reading.row, &reading.run.result));
             }
             Verdict::Pass => record.kept += 1,
             Verdict::Inconclusive => {}
@@ -88,11 +87,57 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
     JudgedPromise { row, needs_finding, is_expected, by_scenario }
 }
 
-/// What one run says of a promise.
+/// What one run says of a promise, or several runs whose requests are pooled.
+#[derive(Clone)]
 struct Reading<'n> {
     item: &'n ItemRuns<'n>,
+    /// The first, if there are several.
     run: &'n Measured,
-    row: &'n ObjectiveRow,
+    row: Cow<'n, ObjectiveRow>,
+    pooled_runs: Option<usize>,
+}
+
+/// The readings that decide a promise.
+struct Deciding<'n> {
+    readings: Vec<Reading<'n>>,
+    is_expected: bool,
+    /// The scenarios that expect a latency and could not judge it, so that the benchmark has decided.
+    undecided_in: BTreeSet<&'n str>,
+}
+
+fn deciding<'n>(night: &'n Night, promise: &Objective) -> Deciding<'n> {
+    let (expecting, mut others): (Vec<_>, Vec<_>) =
+        readings(night, promise).into_iter().partition(|reading| reading.row.gating);
+    let is_undisturbed = |reading: &Reading| reading.run.result.faults.is_empty();
+    if needs_the_whole_machine(&promise.id) && others.iter().any(is_undisturbed) {
+        others.retain(is_undisturbed);
+    }
+    let others = pooled(promise, others);
+    let is_undecided = |reading: &Reading| reading.verdict() == Verdict::Inconclusive;
+    let pool_decides = others.iter().any(|reading| reading.pooled_runs.is_some() && !is_undecided(reading));
+    if expecting.is_empty() || pool_decides && expecting.iter().all(is_undecided) {
+        let undecided_in = expecting.iter().map(|reading| reading.item.item.scenario.as_str()).collect();
+        return Deciding { readings: others, is_expected: false, undecided_in };
+    }
+    Deciding { readings: expecting, is_expected: true, undecided_in: BTreeSet::new() }
+}
+
+/// Replaces the readings of each scenario by one of all its valid runs, if the promise is a percentile.
+fn pooled<'n>(promise: &Objective, readings: Vec<Reading<'n>>) -> Vec<Reading<'n>> {
+    let mut all = Vec::new();
+    for of_item in readings.chunk_by(|one, next| one.item.name == next.item.name) {
+        let valid: Vec<_> = of_item.iter().filter(|reading| reading.run.is_valid).collect();
+        let runs: Vec<_> = valid.iter().map(|reading| reading.run).collect();
+        let pooled = valid.first().and_then(|first| {
+            let row = Cow::Owned(pooled_row(promise, &runs, &first.row)?);
+            Some(Reading { item: first.item, run: first.run, row, pooled_runs: Some(runs.len()) })
+        });
+        match pooled {
+            Some(reading) => all.push(reading),
+            None => all.extend(of_item.iter().cloned()),
+        }
+    }
+    all
 }
 
 impl Reading<'_> {
@@ -114,17 +159,18 @@ impl Reading<'_> {
     }
 }
 
-fn readings<'n>(night: &'n Night, promise: &PromiseRow) -> Vec<Reading<'n>> {
+fn readings<'n>(night: &'n Night, promise: &Objective) -> Vec<Reading<'n>> {
     let id = ObjectiveId::from_id(&promise.id);
     let is_of_one_event = id.is_some_and(|id| OF_ONE_EVENT.contains(&id));
     // Any failover can be the longest outage. Its run need not have the load that measures a short one.
     let is_an_outage =
         |row: &ObjectiveRow| id == Some(ObjectiveId::FailoverRto) && row.verdict != Verdict::Inconclusive;
+    let target = promise.target.to_string();
     let mut readings = Vec::new();
     for item in &night.items {
         for run in item.runs.iter().filter_map(|run| run.measured.as_ref()) {
             let is_its = |row: &&ObjectiveRow| {
-                (&row.id, &row.target, &row.source) == (&promise.id, &promise.target, &promise.source)
+                (&row.id, &row.target, &row.source) == (&promise.id, &target, &promise.source)
             };
             let has_value = |row: &ObjectiveRow| {
                 row.exercised && (row.measured.is_some() || row.verdict == Verdict::Fail)
@@ -138,16 +184,23 @@ fn readings<'n>(night: &'n Night, promise: &PromiseRow) -> Vec<Reading<'n>> {
                 .iter()
                 .find(is_its)
                 .filter(|row| row.gating || counts(row) && has_value(row));
-            readings.extend(row.map(|row| Reading { item, run, row }));
+            readings.extend(row.map(|row| Reading { item, run, row: Cow::Borrowed(row), pooled_runs: None }));
         }
     }
     readings
 }
 
 /// Whether a run of the item has missed the promise.
-pub(super) fn is_missed_in(night: &Night, promise: &PromiseRow, item: &ItemRuns) -> bool {
-    let readings = readings(night, promise);
+pub(super) fn is_missed_in(night: &Night, promise: &Objective, item: &ItemRuns) -> bool {
+    let readings = deciding(night, promise).readings;
     readings.iter().any(|reading| reading.item.name == item.name && reading.verdict() == Verdict::Fail)
+}
+
+/// Whether the pooled requests of the item leave the promise undecided.
+pub(super) fn needs_more_requests(night: &Night, promise: &Objective, item: &ItemRuns) -> bool {
+    let readings = deciding(night, promise).readings;
+    let mut pooled = readings.iter().filter(|it| it.item.name == item.name && it.pooled_runs.is_some());
+    pooled.any(|reading| reading.verdict() == Verdict::Inconclusive)
 }
 
 /// The readings are those of one scenario.
@@ -178,12 +231,21 @@ fn sum_up(readings: &[Reading], promise: &mut PromiseRow) {
 }
 
 fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> String {
-    let counts = [(Verdict::Fail, "missed"), (Verdict::Pass, "kept"), (Verdict::Inconclusive, "undecided")]
-        .map(|(verdict, word)| {
-            let count = readings.iter().filter(|reading| reading.verdict() == verdict).count();
-            if count > 0 { Some(format!("{word} in {}", counted(count as u64, "run"))) } else { None }
-        });
-    let mut note = counts.into_iter().flatten().collect::<Vec<_>>().join(", ");
+    let words = [(Verdict::Fail, "missed"), (Verdict::Pass, "kept"), (Verdict::Inconclusive, "undecided")];
+    let mut counts = Vec::new();
+    for (verdict, word) in words {
+        let of_verdict: Vec<_> = readings.iter().filter(|reading| reading.verdict() == verdict).collect();
+        let runs: usize = of_verdict.iter().map(|reading| reading.pooled_runs.unwrap_or(1)).sum();
+        let runs = counted(runs as u64, "run");
+        match of_verdict[..] {
+            [] => {}
+            [only] if only.pooled_runs.is_some() => {
+                counts.push(format!("{word} in {} requests of {runs}", only.row.samples));
+            }
+            _ => counts.push(format!("{word} in {runs}")),
+        }
+    }
+    let mut note = counts.join(", ");
     let scenario = &worst.item.item.scenario;
     if readings.iter().all(|reading| reading.item.name == worst.item.name) {
         note += &format!(" of {scenario}");
@@ -191,7 +253,7 @@ fn describe(readings: &[Reading], worst: &Reading, status: PromiseStatus) -> Str
         note += &format!("; worst in {scenario}");
     }
     if needs_the_whole_machine(&worst.row.id) {
-        note += &format!(" at {:.0} requests a second", worst.run.requests_per_second());
+        note += &format!(", on this machine at {:.0} requests a second", worst.run.requests_per_second());
     }
     if status != Holds {
         note.extend(worst.cause().map(|cause| format!(": {cause}")));

@@ -103,20 +103,45 @@ fn percentile<I: Iterator<Item = u64>>(
         let reason = format!("{samples} requests in the {phase} phase; at least {OPERATIONS_MIN} are needed");
         return Measurement { samples, ..Measurement::unknown(reason) };
     }
-    let in_unit = |us: u64| ms_in(bound.unit, us as f64 / 1e3).unwrap_or(f64::NAN);
-    let measured = Some(in_unit(latencies.quantile_us(quantile)));
+    let mut figure = with_interval(&latencies, bound, quantile);
+    if figure.verdict == Verdict::Inconclusive {
+        let keep = latencies_us().filter(|us| bound.holds(in_unit(bound, *us))).count();
+        let needed = samples_for_quantile(quantile, keep as f64 / samples as f64);
+        figure.note = undecided(samples, needed, (span.end_ms - span.start_ms) / 1e3);
+    }
+    figure
+}
+
+/// For the requests of several runs.
+pub(crate) fn pooled_percentile(latencies: &Latencies, bound: &Bound, quantile: f64) -> Measurement {
+    let samples = latencies.count();
+    if samples < OPERATIONS_MIN {
+        let reason = format!("at least {OPERATIONS_MIN} requests are needed");
+        return Measurement { samples, ..Measurement::unknown(reason) };
+    }
+    let figure = with_interval(latencies, bound, quantile);
+    match (figure.verdict, figure.interval) {
+        (Verdict::Inconclusive, Some([low, high])) => {
+            figure.noted(&format!("it lies between {low:.2} and {high:.2} {}", bound.unit.name()))
+        }
+        (Verdict::Inconclusive, None) => figure.noted("these requests are too few for a verdict"),
+        _ => figure,
+    }
+}
+
+fn with_interval(latencies: &Latencies, bound: &Bound, quantile: f64) -> Measurement {
+    let samples = latencies.count();
+    let measured = Some(in_unit(bound, latencies.quantile_us(quantile)));
     let ranks = quantile_ranks(quantile, samples);
-    let [low, high] = ranks.map(|rank| rank.map(|rank| in_unit(latencies.at_rank_us(rank))));
+    let [low, high] = ranks.map(|rank| rank.map(|rank| in_unit(bound, latencies.at_rank_us(rank))));
     let interval = low.zip(high).map(|(low, high)| [low, high]);
     // Without an upper end of the interval, the percentile can be any value above the lower one.
     let verdict = verdict_of(bound, [low.unwrap_or(0.0), high.unwrap_or(f64::INFINITY)]);
-    let mut note = String::new();
-    if verdict == Verdict::Inconclusive {
-        let keep = latencies_us().filter(|us| bound.holds(in_unit(*us))).count();
-        let needed = samples_for_quantile(quantile, keep as f64 / samples as f64);
-        note = undecided(samples, needed, (span.end_ms - span.start_ms) / 1e3);
-    }
-    Measurement { measured, interval, samples, verdict, note }
+    Measurement { measured, interval, samples, verdict, note: String::new() }
+}
+
+fn in_unit(bound: &Bound, us: u64) -> f64 {
+    ms_in(bound.unit, us as f64 / 1e3).unwrap_or(f64::NAN)
 }
 
 /// Why this machine cannot show whether `objective_ms` is kept, with the CPU time as evidence.

@@ -40,7 +40,7 @@ pub use error_budget::budget;
 pub(crate) use error_budget::error_budget_row;
 pub use failover::LostWrites;
 pub(crate) use incident_alerts::incidents_row;
-pub(crate) use latency::{OPERATIONS_MIN, cpu, slow_control_probe};
+pub(crate) use latency::{OPERATIONS_MIN, cpu, pooled_percentile, slow_control_probe};
 pub(crate) use latency_by_step::{StepSpan, step_spans};
 pub use measurement::Measurement;
 pub(crate) use measurement::ms_in;

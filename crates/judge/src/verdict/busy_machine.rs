@@ -10,8 +10,8 @@ use crate::objectives::{
     Promise, are_alerts_missed_without, cpu, had_no_failover, has_bad_health_status, slow_control_probe,
 };
 use vaultquake_model::{
-    AlertRow, Bound, Criterion, ErrorKind, FaultKind, ObjectiveId, ObjectiveRow, Operation, Phase, Role,
-    ServiceLevel, Unit, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
+    AlertRow, Bound, Criterion, ErrorKind, FaultKind, LevelFigure, ObjectiveId, ObjectiveRow, Operation,
+    Phase, Role, ServiceLevel, Unit, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
 };
 
 /// A request wakes about so many threads one after the other. Each can be as late as the timer of the control
@@ -26,6 +26,12 @@ const STARVED_SHARE: f64 = 0.8;
 const NOTICEABLE_SHARE: f64 = 0.1;
 /// A ramp fills the machine only in its last stages, so the busiest time of this length counts.
 const RAMP_PEAK_MS: f64 = 5_000.0;
+const MEDIAN_PERCENT: f64 = 50.0;
+
+pub(super) struct RequestWait {
+    pub cause: String,
+    pub ms: f64,
+}
 
 pub(super) struct BusyMachine<'f> {
     facts: &'f Facts<'f>,
@@ -154,7 +160,7 @@ impl<'f> BusyMachine<'f> {
     ) -> Option<String> {
         let facts = self.facts;
         let unit_ms = bound.unit.as_ms()?;
-        let (start_ms, end_ms) = match level {
+        let (start_ms, end_ms) = match &level {
             Some(level) => {
                 let span = facts.phase(level.phase.unwrap_or(Phase::Steady))?;
                 (span.start_ms, span.end_ms)
@@ -162,25 +168,47 @@ impl<'f> BusyMachine<'f> {
             None if has_bad_health_status(facts) => return None,
             None => (facts.loaded_from_ms(), facts.watched_until_ms()),
         };
-        let slow_probe = slow_control_probe(facts, start_ms, end_ms, bound.value * unit_ms);
-        let overload = facts.overload_in(start_ms, end_ms).map(|overload| overload.to_string());
         let took_ms = least(row)? * unit_ms;
-        let mut waited_ms = took_ms * self.waiting.share_between(start_ms, end_ms)
-            + WAKE_UPS_PER_REQUEST * self.usual_stall_ms(start_ms, end_ms);
-        if slow_probe.is_some() && overload.is_some() {
-            // Requests queue on a starved server, so each also waits for those before it.
-            waited_ms = waited_ms.max(self.waiting.most_within_ms(took_ms, start_ms));
+        let percent = match level.map(|level| level.figure) {
+            Some(LevelFigure::Percentile(percent)) => percent,
+            _ => 99.0,
+        };
+        let wait = self.wait_of_a_request(bound.value * unit_ms, took_ms, percent, start_ms, end_ms)?;
+        if !bound.holds((took_ms - wait.ms).max(0.0) / unit_ms) {
+            return None;
         }
+        Some(format!("{}; a request waited for up to {:.1} ms", wait.cause, wait.ms.min(took_ms)))
+    }
+
+    /// How much the machine can have added to a percentile of `took_ms`. `None` if it was calm.
+    pub fn wait_of_a_request(
+        &self,
+        limit_ms: f64,
+        took_ms: f64,
+        percent: f64,
+        start_ms: f64,
+        end_ms: f64,
+    ) -> Option<RequestWait> {
+        let facts = self.facts;
+        let slow_probe = slow_control_probe(facts, start_ms, end_ms, limit_ms);
+        let overload = facts.overload_in(start_ms, end_ms).map(|overload| overload.to_string());
         let others = if facts.others_can_delay(start_ms, end_ms) {
             Some(format!("other processes used the machine: {}", cpu(facts, start_ms, end_ms)))
         } else {
             None
         };
-        let cause = slow_probe.or(others).or(overload)?;
-        if !bound.holds((took_ms - waited_ms).max(0.0) / unit_ms) {
+        // The probe records its slowest timer in a hundred. On idle cores such stalls hit too few requests to
+        // move a median.
+        if percent <= MEDIAN_PERCENT && others.is_none() && overload.is_none() {
             return None;
         }
-        Some(format!("{cause}; a request waited for up to {:.1} ms", waited_ms.min(took_ms)))
+        let mut ms = took_ms * self.waiting.share_between(start_ms, end_ms)
+            + WAKE_UPS_PER_REQUEST * self.usual_stall_ms(start_ms, end_ms);
+        if slow_probe.is_some() && overload.is_some() {
+            // Requests queue on a starved server, so each also waits for those before it.
+            ms = ms.max(self.waiting.most_within_ms(took_ms, start_ms));
+        }
+        Some(RequestWait { cause: slow_probe.or(others).or(overload)?, ms })
     }
 
     /// How late the control probe was in the worst tenth of the seconds.

@@ -15,6 +15,7 @@ mod catch_panic;
 mod chart_data;
 mod early_latency;
 mod invariant_rows;
+mod latency_samples;
 mod limited_load;
 mod load_rows;
 mod logged_traffic;
@@ -45,6 +46,7 @@ mod upgrade_losses;
 
 pub use chart_data::picture;
 pub use early_latency::latencies_before_actions;
+pub use latency_samples::{LatencySample, LatencySamples};
 pub(crate) use objective_rows::is_about_safety;
 pub use run_validity::{Cause, Reason, Unfinished, Validity};
 pub use thin_load::thin_load;
@@ -80,6 +82,11 @@ pub fn judge(run: &SavedRun) -> RunResult {
 pub fn judge_and_picture(run: &SavedRun) -> (RunResult, ChartData) {
     let facts = Facts::in_memory(run, Sizes::default());
     rayon::join(|| result(&facts), || chart_data::from_facts(&facts))
+}
+
+#[cfg(test)]
+pub(crate) fn latency_samples_in_memory(run: &SavedRun) -> LatencySamples {
+    latency_samples::latency_samples(&Facts::in_memory(run, Sizes::default()))
 }
 
 /// Each thread needs some tens of megabytes, and reading the history keeps no more of them busy.
@@ -122,6 +129,10 @@ impl FolderJudge {
             let facts = self.indexed.facts();
             Validity { reasons: run_validity::reasons(&facts, None), overload: facts.host_overload() }
         })
+    }
+
+    pub fn latency_samples(&self) -> LatencySamples {
+        self.threads.install(|| latency_samples::latency_samples(&self.indexed.facts()))
     }
 
     pub fn takeovers(&self) -> Vec<crate::objectives::TakeoverTimes> {

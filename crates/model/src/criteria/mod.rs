@@ -107,6 +107,14 @@ impl Scenario {
         expected.any(|id| [FailoverMttr, FailoverRto, UpgradeRolling].contains(&id))
     }
 
+    /// The kind of its only fault, if the scenario measures what that fault costs the clients.
+    pub fn measured_event(&self) -> Option<crate::FaultKind> {
+        match &self.timeline[..] {
+            [step] if self.limits_an_outage() => Some(step.fault),
+            _ => None,
+        }
+    }
+
     /// Whether parallel runs would disturb a metric or an alert on which the verdict depends.
     pub fn must_run_alone(&self) -> bool {
         let mut expressions = self.blueprint.alerts.iter().flat_map(AlertRule::forms);

@@ -8,6 +8,8 @@ pub struct ErrorBudget {
 
 impl ErrorBudget {
     pub const MONTH_S: f64 = 30.0 * 86_400.0;
+    /// How often the leader is cut off from its peers, unless the user says otherwise.
+    pub const PARTITIONS_PER_MONTH: f64 = 0.25;
 
     pub fn month_s(self) -> f64 {
         Self::MONTH_S * (1.0 - self.target_percent / 100.0)

@@ -15,6 +15,9 @@ pub struct SloReport {
     /// Null if Vaultquake or a setup failed.
     pub verdict: Option<Verdict>,
     pub twin: Option<Provenance>,
+    /// The server with which the first run began.
+    #[serde(default)]
+    pub server: Option<crate::Server>,
     pub promises: Vec<PromiseRow>,
     /// The findings that decide the verdict come first.
     pub findings: Vec<NightFinding>,
@@ -44,14 +47,26 @@ pub struct SloReport {
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct NightMeasures {
-    /// That of a month with `failures_per_month`.
+    /// That of a month with `failures_per_month`, and with the events that have rates of their own.
     pub availability_percent: Option<f64>,
+    /// Whether an event was not measured, or can cost more than was measured.
+    pub is_availability_upper_bound: bool,
+    /// The events that are charged, with their costs and rates, and why the figure is an upper bound.
+    pub availability_note: String,
     pub failures_per_month: f64,
     /// The longest outage of any load.
     pub failover_s: Option<f64>,
-    /// In the worst run without a fault, on its slowest route.
+    /// The longest outage of any run of the night that passed with a limit on it.
+    pub slowest_failover: Option<SlowestFailover>,
+    /// Of all runs of one scenario without a fault, on the slowest route.
     pub read_p50_us: Option<u64>,
     pub read_p99_us: Option<u64>,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct SlowestFailover {
+    pub scenario: String,
+    pub seconds: f64,
 }
 
 /// What makes a suite fail.

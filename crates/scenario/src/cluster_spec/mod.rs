@@ -50,6 +50,8 @@ pub struct ClusterSpec {
     pub promises: Vec<Objective>,
     /// How often the leader is lost.
     pub failures_per_month: Option<f64>,
+    /// How often the leader is cut off from its peers.
+    pub partitions_per_month: Option<f64>,
     /// The faults that are events of their own, with their rates.
     pub faults_per_month: Vec<(FaultKind, f64)>,
 }
