@@ -56,6 +56,37 @@ fn every_name_of_a_scenario_finds_the_same_file() {
 }
 
 #[test]
+fn validate_plans_a_night_on_a_twin_as_run_does() {
+    let folder = tempfile::tempdir().unwrap();
+    fs::write(folder.path().join("vaultquake.yaml"), "kind: deployment\nserver: vault@9.0.0\nstorage: raft\n")
+        .unwrap();
+    let night = ["nightly", "--like", "vaultquake.yaml", "--date", "2027-02-11"];
+    let plan = stdout(folder.path(), &[&["validate"], &night[..]].concat());
+    assert_eq!(plan, stdout(folder.path(), &[&["run", "--plan"], &night[..]].concat()));
+    assert!(plan.contains("Yours: Vault 9.0.0") && plan.contains("no newer release"), "{plan}");
+}
+
+#[test]
+fn a_night_names_a_server_that_cannot_be_downloaded_before_its_first_run() {
+    let folder = tempfile::tempdir().unwrap();
+    let closed = std::net::TcpListener::bind("127.0.0.1:0").unwrap().local_addr().unwrap();
+    let output = Command::new(env!("CARGO_BIN_EXE_vaultquake"))
+        .args(["run", "nightly", "--server", "vault@1.21.1", "--date", "2027-02-11"])
+        .current_dir(folder.path())
+        .env("VAULTQUAKE_CACHE", folder.path().join("cache"))
+        .env("VAULTQUAKE_MACHINE_LOCK", folder.path().join("lock"))
+        .env("VAULTQUAKE_VAULT_MIRROR", format!("http://{closed}"))
+        .output()
+        .unwrap();
+    let progress = String::from_utf8_lossy(&output.stderr);
+    assert_eq!(output.status.code(), Some(2), "{progress}");
+    assert!(
+        progress.matches("VAULTQUAKE_VAULT_MIRROR").count() == 1 && !progress.contains(" 1 of "),
+        "{progress}"
+    );
+}
+
+#[test]
 fn a_misspelt_name_gets_a_suggestion() {
     let empty = tempfile::tempdir().unwrap();
     for word in ["leader-kil", "failover/leader-kil", "scenarios/failover/leader-kil.yaml"] {

@@ -25,6 +25,8 @@ use vaultquake_report as report;
 use vaultquake_run::runner::{ParallelRuns, Stop};
 use vaultquake_scenario::estimated_duration;
 
+const NO_NEWER_RELEASE: &str = "no newer release was found; name your next version with --to";
+
 /// What an entry runs against: the backend, the version, or the pair of versions, and whether the scenario
 /// needs a pair.
 type ServerKey = (SuiteBackend, Option<String>, Option<UpgradePair>, bool);
@@ -69,6 +71,17 @@ impl Launcher {
 
     pub fn has_wrong_keys(&self) -> bool {
         self.has_wrong_keys.load(Ordering::Relaxed)
+    }
+
+    /// Why the server under test can be neither found nor downloaded. The runs reuse one that is there.
+    pub fn lacks_server(&self) -> Option<String> {
+        let options = RunOptions { from: None, to: None, ..self.cluster.options.clone() };
+        let mut progress = |text: &str| self.terminal.line(text);
+        let mut servers = self.servers.lock().unwrap();
+        let found = servers
+            .entry((SuiteBackend::Process, None, None, false))
+            .or_insert_with(|| resolve_server(&options, &mut progress).map_err(SkipReason::from));
+        found.as_ref().err().filter(|reason| reason.missing).map(|reason| reason.message.clone())
     }
 
     /// The entry must be on this twin already.
@@ -155,9 +168,16 @@ impl Launcher {
 }
 
 pub fn put_on_twin(
-    SuiteEntry { item, planned, estimate, .. }: &mut SuiteEntry,
+    SuiteEntry { item, planned, estimate, has_guessed_upgrade, .. }: &mut SuiteEntry,
     twin: &Arc<dyn ClusterDescription>,
 ) -> Result<()> {
+    let version = |server: &str| Version::parse(server.split_once('@')?.1);
+    if *has_guessed_upgrade
+        && let Some((from, to)) = item.upgrade.as_ref().and_then(|it| version(&it.from).zip(version(&it.to)))
+        && to <= from
+    {
+        bail!("{NO_NEWER_RELEASE}");
+    }
     if twin.is_whole()
         && let Some(cluster_server) = &twin.spec().server
     {
@@ -208,7 +228,7 @@ fn prepare<'s>(
             .is_some_and(|to| Version::parse(&to.version) > Version::parse(&target.server.version))
     };
     if *has_guessed_upgrade && !found.as_ref().is_ok_and(is_upgrade) {
-        return Err(missing("no newer release was found; name your next version with --to".into()));
+        return Err(missing(NO_NEWER_RELEASE.into()));
     }
     let target = found.as_mut().map_err(|reason| reason.clone())?;
     storage::apply(options, scenario, &mut progress)

@@ -35,7 +35,7 @@ use baseline::{Baseline, TrackedFiles};
 use history::HistoryFile;
 use launcher::{Launcher, put_on_twin};
 use plan::{LoadedSuite, Night, Plan, SuiteEntry};
-use requirements::{Machine, RequirementChecks};
+use requirements::{Machine, RequirementChecks, leave_out_without_server};
 use runner::SuiteRunner;
 use std::path::Path;
 use std::time::Duration;
@@ -118,9 +118,12 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     if typed.plan {
         return Ok(show_plan(&plan, terms.promises));
     }
+    let history_key = history_key(&plan, &cluster);
+    let launcher = Launcher::new(cluster, terminal.clone());
+    leave_out_without_server(&mut plan, &launcher);
     report::left_out_terminal(&plan.left_out, false).lines().for_each(|line| terminal.line(line));
     let _lock = terminal.lock_machine()?;
-    let history = HistoryFile::read(&typed.out, history_key(&plan, &cluster)).map_err(CommandError::setup)?;
+    let history = HistoryFile::read(&typed.out, history_key).map_err(CommandError::setup)?;
     terms.needs_comparison = baseline.is_some();
     if baseline.is_none() && plan.policy.fail_on == FailOn::News {
         terms.commit = TrackedFiles::find(&typed.like.like).and_then(|files| files.commit());
@@ -129,8 +132,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
             Err(error) => terms.why_no_baseline = Some(error.into()),
         }
     }
-    let mut runner =
-        SuiteRunner::new(plan, terms, Launcher::new(cluster, terminal.clone()), baseline, history, terminal);
+    let mut runner = SuiteRunner::new(plan, terms, launcher, baseline, history, terminal);
     runner.run_all(&interrupts).map_err(CommandError::setup)?;
     Ok(runner.end())
 }

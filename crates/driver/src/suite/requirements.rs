@@ -1,6 +1,7 @@
 //! What this machine lacks for the runs of a suite. It is found out before the first run, so that a night is
 //! planned with only what can run.
 
+use super::launcher::Launcher;
 use super::plan::{Plan, SuiteEntry};
 use crate::client_programs::{SearchPath, find_programs};
 use crate::tools;
@@ -29,16 +30,7 @@ impl Machine {
 
     /// Lists the runs of tonight that cannot run as left out, and keeps such runs from filling spare time.
     pub fn leave_out_what_cannot_run(&self, plan: &mut Plan) {
-        for entry in std::mem::take(&mut plan.tonight) {
-            match self.lacks(&entry) {
-                None => plan.tonight.push(entry),
-                Some(_) if plan.left_out.iter().any(|left| left.item == entry.item) => {}
-                Some(why) => {
-                    plan.left_out.push(LeftOut { item: entry.item, reason: LeftOutFor::Skipped, why })
-                }
-            }
-        }
-        plan.spare.retain(|entry| self.lacks(entry).is_none());
+        leave_out(plan, |entry| self.lacks(entry));
     }
 
     /// What is missing, and how to install it.
@@ -54,10 +46,39 @@ impl Machine {
                 program.requires = None;
             }
         }
-        // The server is found or downloaded only when its first run starts.
+        // A plan downloads no server.
         let server = Path::new("server");
         find_programs(&mut scenario, Some(server), &self.search_path).err().map(String::from)
     }
+}
+
+/// Leaves out the runs on the server under test, if it can be neither found nor downloaded. Otherwise each of
+/// them would say so.
+pub fn leave_out_without_server(plan: &mut Plan, launcher: &Launcher) {
+    let server = &launcher.cluster.options.server.server;
+    let begins_on_it = |entry: &SuiteEntry| match &entry.item.upgrade {
+        Some(pair) => pair.from == *server,
+        None => entry.item.server.is_none(),
+    };
+    let mut on_processes = plan.tonight.iter().filter(|entry| entry.item.backend == SuiteBackend::Process);
+    // An image is no server for processes, but runs in containers.
+    if server.starts_with("image:") || !on_processes.any(begins_on_it) {
+        return;
+    }
+    if let Some(reason) = launcher.lacks_server() {
+        leave_out(plan, |entry| if begins_on_it(entry) { Some(reason.clone()) } else { None });
+    }
+}
+
+fn leave_out(plan: &mut Plan, lacks: impl Fn(&SuiteEntry) -> Option<String>) {
+    for entry in std::mem::take(&mut plan.tonight) {
+        match lacks(&entry) {
+            None => plan.tonight.push(entry),
+            Some(_) if plan.left_out.iter().any(|left| left.item == entry.item) => {}
+            Some(why) => plan.left_out.push(LeftOut { item: entry.item, reason: LeftOutFor::Skipped, why }),
+        }
+    }
+    plan.spare.retain(|entry| lacks(entry).is_none());
 }
 
 fn requires_the_server(program: &Program) -> bool {
