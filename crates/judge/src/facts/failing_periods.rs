@@ -14,6 +14,7 @@
 use super::{Facts, FaultFact, Part};
 use crate::history::Request;
 use rayon::prelude::*;
+use std::ops::Range;
 use vaultquake_model::{CutOff, LastingFailure};
 
 const CALM_MS: f64 = 1_000.0;
@@ -54,6 +55,16 @@ struct Burst {
 
 /// For each part, its periods in the order of time.
 pub(super) fn failing_periods(facts: &Facts) -> Vec<Vec<FailingPeriod>> {
+    facts.parts.par_iter().map(|part| periods_among(facts, part, 0.0..f64::INFINITY, |_| true)).collect()
+}
+
+/// The periods that the requests of this time form, if only some of them count.
+pub(super) fn periods_among(
+    facts: &Facts,
+    part: &Part,
+    due_ms: Range<f64>,
+    counts: impl Fn(&Request) -> bool,
+) -> Vec<FailingPeriod> {
     let causes = facts.faults.iter().flat_map(|fault| [Some(fault.requested_ms), fault.heal_requested_ms]);
     let mut causes_ms: Vec<f64> = causes.flatten().collect();
     causes_ms.sort_by(f64::total_cmp);
@@ -62,17 +73,16 @@ pub(super) fn failing_periods(facts: &Facts) -> Vec<Vec<FailingPeriod>> {
         later.start_ms - earlier.end_ms <= SETTLED_MS
             && next_cause_ms.is_none_or(|t_ms| *t_ms > later.start_ms + UNDER_WAY_MS)
     };
-    let of_part =
-        |part| bursts(facts, part).chunk_by(have_one_cause).filter_map(without_strays).collect::<Vec<_>>();
-    facts.parts.par_iter().map(of_part).collect()
+    bursts(facts, part, due_ms, counts).chunk_by(have_one_cause).filter_map(without_strays).collect()
 }
 
-fn bursts(facts: &Facts, part: &Part) -> Vec<Burst> {
+fn bursts(facts: &Facts, part: &Part, due_ms: Range<f64>, counts: impl Fn(&Request) -> bool) -> Vec<Burst> {
     let ops = facts.of_part(part);
     let spacing_ms = (facts.load_end_ms - facts.loaded_from_ms()) / ops.count(|_| true).max(1) as f64;
     let calm_ms = (CALM_REQUESTS * spacing_ms).clamp(CALM_MS, SETTLED_MS);
     let mut bursts: Vec<Burst> = Vec::new();
-    for op in ops.unserved_within(0.0, f64::INFINITY).filter(|op| is_failure_of_a_client(facts, op)) {
+    let unserved = ops.unserved_within(due_ms.start, due_ms.end);
+    for op in unserved.filter(|op| is_failure_of_a_client(facts, op) && counts(op)) {
         let due_ms = op.due_ms();
         match bursts.last_mut() {
             Some(burst) if due_ms - burst.end_ms <= calm_ms => {

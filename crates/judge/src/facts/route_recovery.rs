@@ -4,11 +4,13 @@
 //!   period of the fault. If only the heal brings a period, the time in which the route worked before it is
 //!   no outage.
 //! * **A route to nodes** differs from the cluster only if its writes failed after the cluster was back.
-//!   Otherwise the failover probe has measured the same moment more precisely.
+//!   Otherwise the failover probe has measured the same moment more precisely. What it aims at a leader that
+//!   is cut off fails by design, as with a dead one, and does not count.
 //! * **A service** is always measured by its own requests.
 //! * **A leader that is given notice** serves until it stops, as during the `preStop` hook of a pod. That
 //!   time is no outage, as far as the route's own writes show it.
 
+use super::failing_periods::periods_among;
 use super::{Facts, FailingPeriod, FaultFact, LASTING_MS, Part, UNDER_WAY_MS, longest_outage_ms};
 use crate::history::{Request, Requests, Shape};
 use std::ops::Range;
@@ -60,6 +62,12 @@ impl Aftermath<'_> {
     fn route(&self, facts: &Facts, part: &Part, is_to_survivor: &impl Fn(&Shape) -> bool) -> RouteRecovery {
         let ops = &facts.of_part(part);
         let mut periods = facts.failing_after(self.fault, part);
+        let meets_the_cut =
+            self.fault.kind.is_of_links() && matches!(part.route, Route::Any | Route::Standby);
+        if meets_the_cut && let Some((first, last)) = periods.first().zip(periods.last()) {
+            let due_ms = first.start_ms..last.end_ms.next_up();
+            periods = periods_among(facts, part, due_ms, |op| is_to_survivor(op));
+        }
         periods.retain(|period| period.length_ms() >= LASTING_MS);
         let failed_until_ms = periods.last().map_or(f64::NEG_INFINITY, |period| period.end_ms);
         let from_ms = failed_until_ms.max(self.led_ms);

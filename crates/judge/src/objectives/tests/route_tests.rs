@@ -197,3 +197,21 @@ fn writes_that_work_only_through_a_balancer_are_reported_by_route() {
     assert!(row.note.starts_with("f1, kv2.write via leader: no write was acknowledged"), "{row:?}");
     assert!(row.note.ends_with("kv2.write via service:haproxy worked 4.0 s after the fault"), "{row:?}");
 }
+
+#[test]
+fn writes_aimed_at_a_leader_that_is_cut_off_do_not_prolong_the_failover() {
+    let standby_back_at = |back_ms: f64| {
+        let response = |t_ms: f64, node: &str| {
+            let fails_until_ms = match node {
+                "n1" => 44e3,
+                "n2" => 23e3,
+                _ => back_ms,
+            };
+            if (12e3..fails_until_ms).contains(&t_ms) { Response::refused(1.0) } else { Response::ok(2.0) }
+        };
+        let run = isolated_run().probe(22_990.0, "n2", Response::refused(1.0)).promise(MTTR, "< 15 s");
+        run.load("kv2.write", "any", 10.0).traffic_by(2, 0.0, 55e3, response)
+    };
+    check(standby_back_at(23.7e3), MTTR, Pass, Some(11.802), "kv2.write via any");
+    check(standby_back_at(32e3), MTTR, Fail, Some(19.902), "kv2.write via any");
+}
