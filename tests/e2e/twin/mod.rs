@@ -36,6 +36,9 @@ pub fn run_all(group: &mut Group) {
         group.trial("has_its_non_voters", has_namespaces, |()| non_voters()),
         group.trial("is_sealed_and_restored_with_auto_unseal", has_namespaces, |()| auto_unseal()),
         group.trial("pods_restart_a_dead_process", has_namespaces, |()| pods::replaced_at_once("kill")),
+        group.trial("pods_kept_away_lose_their_label", has_namespaces, |()| {
+            pods::kept_away_for_a_later_step()
+        }),
         group.trial("pods_are_replaced_if_deleted", has_namespaces, |()| pods::replaced_at_once("evict")),
         group.trial("pods_of_a_lost_machine_get_requests", has_namespaces, |()| pods::lost_machine()),
         group.trial("is_kept_by_up", has_namespaces, |()| kept_by_up()),

@@ -35,8 +35,8 @@ struct BeforeTheHeal {
     evidence: String,
 }
 
-fn before_the_heal(fault: &str, heal_after_s: u32) -> Result<BeforeTheHeal, Failed> {
-    let team = Team { place: place(&format!("twin-pods-{fault}")) };
+fn before_the_heal(fault: &str, heal_after_s: u32, next_step: &str) -> Result<BeforeTheHeal, Failed> {
+    let team = Team { place: place(&format!("twin-pods-{fault}{}", next_step.len())) };
     fs::create_dir_all(team.place.join("infra"))?;
     team.write("infra/values.yaml", VALUES);
     team.write("infra/vaultquake.yaml", &format!("kind: deployment\nserver: {FROM}\nroute: leader\n"));
@@ -45,7 +45,7 @@ fn before_the_heal(fault: &str, heal_after_s: u32) -> Result<BeforeTheHeal, Fail
         &format!(
             "name: pods\nsummary: Made by a test.\nblueprint: alphapulse\nwarm_up: 1s\nsteady: 3s\n\
              load: [{{ workload: kv2.read, route: leader, rate: 2/s }}, {{ workload: kv2.write, route: leader, rate: 2/s }}]\n\
-             timeline: [{{ at: 0s, {fault}: leader, heal_after: {heal_after_s}s }}]\n\
+             timeline: [{{ at: 0s, {fault}: leader, heal_after: {heal_after_s}s }}, {next_step}]\n\
              recovery: {{ hold: 2s }}\nexpect: [no-lost-writes]\n"
         ),
     );
@@ -68,14 +68,22 @@ fn before_the_heal(fault: &str, heal_after_s: u32) -> Result<BeforeTheHeal, Fail
 }
 
 pub fn replaced_at_once(fault: &str) -> Result<(), Failed> {
-    let BeforeTheHeal { served, failed, evidence } = before_the_heal(fault, 18)?;
+    let BeforeTheHeal { served, failed, evidence } = before_the_heal(fault, 18, "")?;
     assert!(evidence.contains("started again"), "{evidence}");
     assert!(served > 4 * failed, "{failed} reads failed, and {served} were served");
     Ok(())
 }
 
+pub fn kept_away_for_a_later_step() -> Result<(), Failed> {
+    let later = "{ at: 20s, pause: follower, heal_after: 1s, when: whole }";
+    let BeforeTheHeal { served, failed, evidence } = before_the_heal("kill", 18, later)?;
+    assert!(!evidence.contains("started again"), "{evidence}");
+    assert!(served > 4 * failed, "{failed} reads failed, and {served} were served");
+    Ok(())
+}
+
 pub fn lost_machine() -> Result<(), Failed> {
-    let BeforeTheHeal { served, failed, .. } = before_the_heal("lose-host", 25)?;
+    let BeforeTheHeal { served, failed, .. } = before_the_heal("lose-host", 25, "")?;
     assert!(4 * served.min(failed) > served + failed, "{failed} reads failed, and {served} were served");
     Ok(())
 }
