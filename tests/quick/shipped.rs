@@ -58,8 +58,11 @@ fn every_name_of_a_scenario_finds_the_same_file() {
 #[test]
 fn validate_plans_a_night_on_a_twin_as_run_does() {
     let folder = tempfile::tempdir().unwrap();
-    fs::write(folder.path().join("vaultquake.yaml"), "kind: deployment\nserver: vault@9.0.0\nstorage: raft\n")
-        .unwrap();
+    fs::write(
+        folder.path().join("vaultquake.yaml"),
+        "kind: deployment\nserver: vault@9.0.0\nstorage: raft\n",
+    )
+    .unwrap();
     let night = ["nightly", "--like", "vaultquake.yaml", "--date", "2027-02-11"];
     let plan = stdout(folder.path(), &[&["validate"], &night[..]].concat());
     assert_eq!(plan, stdout(folder.path(), &[&["run", "--plan"], &night[..]].concat()));

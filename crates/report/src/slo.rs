@@ -128,6 +128,11 @@ fn next_step(slo: &SloReport, format: Format) -> Option<String> {
             ),
         });
     }
+    if !slo.gaps.is_empty() {
+        return Some(
+            "see which runs have no verdict; if the time was too short, give more with `--for`".into(),
+        );
+    }
     if slo.are_promises_own && slo.promises.iter().any(is_missed) {
         return Some("change the cluster or the promise that it misses".into());
     }

@@ -192,6 +192,16 @@ fn the_headline_of_a_night_without_news_has_open_promises_and_a_missing_history(
 }
 
 #[test]
+fn the_next_step_is_the_most_urgent_one() {
+    let summary = |slo: SloReport| report::shards_markdown(&night(), &report::Shards::default(), Some(&slo));
+    assert!(summary(passed_slo()).contains("Next: change the cluster or the promise"));
+    let cut_short = SloReport { gaps: vec!["half of the runs had no time".into()], ..passed_slo() };
+    assert!(summary(cut_short).contains("Next: see which runs have no verdict"));
+    let built_in = SloReport { are_promises_own: false, ..passed_slo() };
+    assert!(summary(built_in).contains("Next: test your own deployment"));
+}
+
+#[test]
 fn a_night_without_promises_has_figures_and_the_lines_that_would_promise_them() {
     let measures = vaultquake_model::NightMeasures {
         availability_percent: Some(99.9995),

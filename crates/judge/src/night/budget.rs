@@ -55,7 +55,7 @@ pub(super) fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow
     let mut unmeasured = Vec::new();
     for &(kind, per_month) in own_rates.iter().filter(|(_, per_month)| *per_month > 0.0) {
         let Some(charge) = Charge::new(night, per_month, |item| has_only(item, kind)) else {
-            unmeasured.push(format!("`{kind}`"));
+            unmeasured.push(kind.to_string());
             continue;
         };
         promise.note += &format!("; it adds {per_month} of {} at {:.1} s", charge.scenario, charge.cost_s);

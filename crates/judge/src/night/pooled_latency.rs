@@ -130,6 +130,15 @@ mod tests {
     }
 
     #[test]
+    fn the_pool_does_not_hide_a_run_that_missed_the_limit_and_broke_down() {
+        let broken = edited(vec![light_load(100)], |run| {
+            run.is_valid = false;
+            run.result.verdict = Verdict::Fail;
+        });
+        assert_eq!(row(&night([vec![light_load(0); 3], broken].concat())).status, Undecided);
+    }
+
+    #[test]
     fn a_miss_that_the_machine_explains_is_undecided() {
         let on_a_busy_machine = edited(vec![light_load(30); 3], |run| {
             let sample = &mut run.latencies.get_mut(P99).unwrap()[0];

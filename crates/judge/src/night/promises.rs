@@ -122,7 +122,8 @@ fn deciding<'n>(night: &'n Night, promise: &Objective) -> Deciding<'n> {
     Deciding { readings: expecting, is_expected: true, undecided_in: BTreeSet::new() }
 }
 
-/// Replaces the readings of each scenario by one of all its valid runs, if the promise is a percentile.
+/// Replaces the readings of each scenario by one of all its valid runs, if the promise is a percentile. A miss
+/// in another run stays.
 fn pooled<'n>(promise: &Objective, readings: Vec<Reading<'n>>) -> Vec<Reading<'n>> {
     let mut all = Vec::new();
     for of_item in readings.chunk_by(|one, next| one.item.name == next.item.name) {
@@ -133,7 +134,11 @@ fn pooled<'n>(promise: &Objective, readings: Vec<Reading<'n>>) -> Vec<Reading<'n
             Some(Reading { item: first.item, run: first.run, row, pooled_runs: Some(runs.len()) })
         });
         match pooled {
-            Some(reading) => all.push(reading),
+            Some(reading) => {
+                all.push(reading);
+                let is_left = |it: &&Reading| !it.run.is_valid && it.verdict() == Verdict::Fail;
+                all.extend(of_item.iter().filter(is_left).cloned());
+            }
             None => all.extend(of_item.iter().cloned()),
         }
     }

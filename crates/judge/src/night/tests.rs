@@ -325,7 +325,7 @@ fn each_event_of_pods_is_charged_at_its_own_rate() {
     nights.evidence.faults_per_month = vec![(Evict, 4.0)];
     let unmeasured = nights.expect(runs(BENCHMARK, &[11.0]), Pass, &[]).promises.remove(1);
     assert_eq!(unmeasured.status, PromiseStatus::Undecided);
-    assert!(unmeasured.note.ends_with("no run has measured the fault `evict`"), "{unmeasured:?}");
+    assert!(unmeasured.note.ends_with("no run has measured the fault evict"), "{unmeasured:?}");
     nights.evidence.failures_per_month = 24.0;
     assert_eq!(
         nights.expect(runs(BENCHMARK, &[11.0]), Fail, &[New]).promises[1].status,
