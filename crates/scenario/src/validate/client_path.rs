@@ -400,6 +400,10 @@ fn route(
     if matches!(&route, Route::Service(id) if ClientPath::KUBERNETES_SERVICES.contains(&id.as_str())) {
         return Some((route, true));
     }
+    if route == Route::Standby {
+        let help = "use `route: leader`, or a cluster of three nodes";
+        return checker.reject(text, "a cluster of one node has no standby", help);
+    }
     let help = format!(
         "a client keeps one address; to follow healthy nodes, add `balancers`; {}",
         possible(&direct, services)
@@ -531,6 +535,13 @@ mod tests {
         assert!(client("").unwrap_err().contains("only every 5m, but has 1m to recover"));
         let scenario = client(", render_interval: 1s").unwrap();
         assert!(scenario.expects("clients-recover"));
+    }
+
+    #[test]
+    fn a_single_node_has_no_standby_for_a_client() {
+        let text = "nodes: 1\nclients: [{ id: a, program: agent, route: standby }]";
+        let error = parsed(text, b"").0.unwrap_err();
+        assert!(error.contains("a cluster of one node has no standby"), "{error}");
     }
 
     #[test]
