@@ -9,18 +9,18 @@ use vaultquake_cluster::machine::linked_files::LinkError;
 pub enum DockerError {
     #[error(
         "no container engine answers: {why}; start it (`systemctl start docker`), install it (Debian: apt \
-         install docker.io) or point DOCKER_HOST at it; `--backend process` needs none"
+         install docker.io) or point DOCKER_HOST at it; outside a suite, `--backend process` needs none"
     )]
     Unreachable { why: String },
     #[error(
         "the container engine refuses access: {why}; join its group (`usermod -aG docker $USER`, then \
-         log in again), or use `--backend process`, which needs no engine"
+         log in again); outside a suite, `--backend process` needs no engine"
     )]
     Denied { why: String },
     /// The engine responds, but lacks something that a run needs.
     #[error(
-        "this container engine cannot be used: {why}; use one that runs on this machine as root, or \
-         `--backend process`"
+        "this container engine cannot be used: {why}; use one that runs on this machine as root; outside \
+         a suite, `--backend process` needs none"
     )]
     Unsuitable { why: String },
     #[error(
