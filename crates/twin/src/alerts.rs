@@ -3,7 +3,8 @@
 use vaultquake_intake::Rules;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    AlertWatch, ConfigFile, FaultKind, FileDifference, RuleExtras, Scenario, Span, Step, Target, bail,
+    AlertRule, AlertWatch, ConfigFile, FaultKind, FileDifference, RuleExtras, Scenario, Span, Step, Target,
+    bail,
 };
 use vaultquake_scenario::RuleSet;
 
@@ -27,14 +28,20 @@ pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) 
     if !scenario.timeline.iter().all(loses_a_follower) {
         bail!("it expects a certain alert; name yours under `alerts` in a copy of the scenario");
     }
-    let RuleSet { alerts, extras, .. } = RuleSet::parse("your alert rules", &rules.for_drills)?;
+    let RuleSet { mut alerts, extras, .. } = RuleSet::parse("your alert rules", &rules.for_drills)?;
+    let lacks_data = |rule: &AlertRule| rule.forms().all(|(_, expr)| extras.reads_only_other_exporters(expr));
+    if alerts.iter().all(lacks_data) {
+        bail!("your paging rules read only metrics of other exporters, which a twin does not have");
+    }
+    let any_may_fire = !watch.fires.is_empty();
+    // After a fault such a rule stays, because it may be the one that pages. Without it the run would fail.
+    let without_data: Vec<_> = alerts.extract_if(.., |rule| !any_may_fire && lacks_data(rule)).collect();
     let scrape = rules
         .scrape
         .as_ref()
         .map(|jobs| ConfigFile { path: jobs.location.file.clone(), text: jobs.for_drills.clone() });
     let files = rules.sources.iter().map(|source| source.file.display().to_string()).collect();
     let target_labels = rules.labels.clone();
-    let any_may_fire = !watch.fires.is_empty();
     let fastest =
         alerts.iter().map(|rule| rule.wait.0).filter(|wait| !wait.is_zero()).min().unwrap_or(WAIT.0);
     let scale = WAIT.0.div_duration_f64(fastest).clamp(AlertWatch::SCALE_MIN, 1.0);
@@ -49,6 +56,12 @@ pub(super) fn use_rules_of_team(scenario: &mut Scenario, rules: Option<&Rules>) 
     differences.extend(too_slow.iter().map(|rule| {
         FileDifference::minor(
             format!("The run was too short for the rule {}.", rule.name),
+            "whether it fires",
+        )
+    }));
+    differences.extend(without_data.iter().map(|rule| {
+        FileDifference::minor(
+            format!("The rule {} was left out, because it reads metrics of other exporters.", rule.name),
             "whether it fires",
         )
     }));

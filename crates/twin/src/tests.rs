@@ -368,6 +368,21 @@ fn the_rules_of_the_team_replace_those_of_a_built_in_blueprint() {
 }
 
 #[test]
+fn rules_on_other_exporters_do_not_make_a_run_that_cannot_have_a_verdict() {
+    let of_pods = "groups:\n- name: vault\n  rules:\n  \
+                   - { alert: Pods, expr: 'kube_pod_status_ready{namespace=\"vault\"} == 0', for: 5m }\n";
+    let twin = Team::usual("").with("alerts.yml", of_pods).twin().unwrap();
+    assert!(planned(&twin, "sealed").err().unwrap().to_string().contains("other exporters"));
+
+    let both = format!("{of_pods}  - {{ alert: Sealed, expr: vault_core_unsealed == 0, for: 1m }}\n");
+    let twin = Team::usual("").with("alerts.yml", &both).twin().unwrap();
+    let [sealed, silent] = ["sealed", "silent"].map(|name| planned(&twin, name).unwrap());
+    assert_eq!([sealed.blueprint.alerts.len(), silent.blueprint.alerts.len()], [2, 1]);
+    let differences = silent.deployment.twin.unwrap().differences;
+    assert!(differences.iter().any(|difference| difference.done.contains("Pods was left out")));
+}
+
+#[test]
 fn a_run_outlasts_the_slowest_rule_or_names_it() {
     let rule =
         |(name, wait)| format!("  - {{ alert: {name}, expr: vault_core_unsealed == 0, for: {wait} }}\n");

@@ -39,6 +39,11 @@ fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) ->
     let mut scope: Vec<_> = incidents.iter().map(|row| (row.verdict, sentence(row))).collect();
     let mut notes: Vec<_> = scope.iter().filter(|(verdict, _)| *verdict != Verdict::Pass).cloned().collect();
     let mut asides = Vec::new();
+    let deployment = &facts.run.info.scenario.deployment;
+    // On a twin, one rule has to page for the fault. If one did, it does not matter which others would.
+    let has_paged = deployment.twin.is_some()
+        && deployment.rules.any_may_fire
+        && rules.iter().any(|rule| rule.is_judged && !rule.fired().is_empty());
     for rule in rules.iter().filter(|rule| rule.is_judged) {
         let documented =
             rules.iter().find(|other| other.loaded.alert == rule.loaded.alert && !other.is_judged);
@@ -50,6 +55,13 @@ fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) ->
             is_explained,
             &mut asides,
         );
+        if has_paged
+            && rule.fired().is_empty()
+            && deployment.rules.reads_only_other_exporters(&rule.loaded.expr)
+        {
+            asides.push(judged.1);
+            continue;
+        }
         if judged.0 != Verdict::Pass || !rule.fired().is_empty() {
             notes.push(judged.clone());
         }
@@ -403,6 +415,26 @@ mod tests {
         let recording = RecordingRule { record: "up".into(), expr: selector.into(), labels: Labels::new() };
         let extras = RuleExtras { recordings: vec![recording], ..RuleExtras::default() };
         assert_eq!(without(selector, extras), note(selector));
+    }
+
+    #[test]
+    fn on_a_twin_a_rule_on_another_exporter_is_named_and_matters_only_if_nobody_was_paged() {
+        let judged = |seen: &[(&str, AlertForm, f64)], metric: &str| {
+            let missing = vec![metric.to_owned()];
+            let end = Event::AlertsWatched { looks: 100, longest_gap_ms: 210.0, missing, troubles: vec![] };
+            let recording = RecordingRule { record: "up".into(), expr: metric.into(), labels: Labels::new() };
+            let extras =
+                RuleExtras { recordings: vec![recording], any_may_fire: true, ..RuleExtras::default() };
+            let mut run = run_with(&[], seen, end, extras);
+            run.info.scenario.deployment.twin.get_or_insert_default();
+            let figure = judge(&Facts::of(&run), ">= 100 %".parse().unwrap()).figure;
+            assert!(figure.note.contains("Down had no data"), "{}", figure.note);
+            figure.verdict
+        };
+        let paged = [(ERRORS, AlertForm::Working, fault_ms() + 9e3)];
+        assert_eq!(judged(&paged, "kube_pod_status_ready"), Verdict::Pass);
+        assert_eq!(judged(&paged, "vault_misspelt"), Verdict::Inconclusive);
+        assert_eq!(judged(&[], "kube_pod_status_ready"), Verdict::Inconclusive);
     }
 
     #[test]

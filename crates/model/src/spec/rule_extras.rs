@@ -5,6 +5,10 @@ use crate::{ConfigFile, Span};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+/// How the metrics of the usual exporters beside a cluster begin: Kubernetes, machines, probes and balancers.
+const OTHER_EXPORTERS: [&str; 9] =
+    ["kube_", "kubelet_", "container_", "node_", "systemd_", "probe_", "aws_", "haproxy_", "nginx_"];
+
 pub type Labels = BTreeMap<String, String>;
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -47,6 +51,16 @@ impl RuleExtras {
     pub fn is_derived(&self, metric: &str) -> bool {
         matches!(metric, "ALERTS" | "ALERTS_FOR_STATE")
             || self.recordings.iter().any(|rule| rule.record == metric)
+    }
+
+    /// Whether all metrics of an expression come from other exporters, so that no run can give it data.
+    #[doc(hidden)]
+    pub fn reads_only_other_exporters(&self, expr: &str) -> bool {
+        let mut scraped = self.selectors_behind(expr);
+        scraped.retain(|selector| !self.is_derived(&selector.metric));
+        let is_of_another_exporter =
+            |selector: &Selector| OTHER_EXPORTERS.iter().any(|prefix| selector.metric.starts_with(prefix));
+        !scraped.is_empty() && scraped.iter().all(is_of_another_exporter)
     }
 
     /// How far an expression looks back, also through recording rules, whose windows `scale` shortens.
