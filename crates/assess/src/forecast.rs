@@ -105,7 +105,7 @@ fn blockers_of_run(reading: &DrillResult, deployment: &Deployment) -> Vec<(Block
     blockers
 }
 
-/// Of several runs, a silence counts only if no run was paged.
+/// Whether an alert paged. A silence counts only if no run paged.
 pub fn paged(readings: &[DrillResult]) -> Option<Paged> {
     let rank = |paged: &&Paged| match paged {
         Paged::Alert { .. } => 0,

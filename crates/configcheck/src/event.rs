@@ -43,7 +43,7 @@ impl Event {
     /// Their drills show whether a change does harm, even where the assessment itself needs none.
     pub const GUARDS: [Self; 1] = [Self::LeaderSlow];
 
-    /// Those that have a rate.
+    /// The events that have a rate.
     pub const ALL: [Self; 22] = [
         Self::LeaderLost,
         Self::AllRestart,

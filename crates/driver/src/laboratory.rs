@@ -67,7 +67,7 @@ impl Laboratory {
         &self.target.server
     }
 
-    /// Shows on a server of its own what the recovery keys open once the key of the seal is gone.
+    /// Starts a separate server, removes the key of its seal, and tries to open it with the recovery keys.
     pub fn lose_seal_key(&self) -> Result<Vec<OpeningAttempt>> {
         let program = self.target.program.as_deref().ok_or("the server is no program on this machine")?;
         let folder = tempfile::tempdir_in(std::path::absolute(&self.options.out)?)?;
@@ -92,7 +92,7 @@ impl Laboratory {
         find_programs(&mut planned.scenario, self.target.program.as_deref(), &SearchPath::of_this_machine())?;
         let job = Job { place: 0, planned: &planned, seed };
         match execute_run(&self.options, &job, &self.target, None, &Console::silent(), siblings, stop) {
-            // What a run has violated counts, even if it measures nothing.
+            // A run in which the harness failed is still reported if it found a violation.
             RunOutcome::Judged { harness_failed: Some(reason), result, .. }
                 if result.invariants.iter().all(|row| row.violations.is_empty()) =>
             {

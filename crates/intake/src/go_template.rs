@@ -33,7 +33,7 @@ struct Block {
     dot: Option<Node>,
 }
 
-/// Of a condition that cannot be evaluated, the first branch is kept. The body of a loop is kept once.
+/// A condition that cannot be evaluated keeps its first branch. The body of a loop is kept once.
 pub fn render(source: &Source, root: &Node) -> Rendered {
     render_in(None, source, root)
 }

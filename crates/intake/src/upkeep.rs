@@ -5,7 +5,7 @@ use vaultquake_model::SealToken;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Upkeep {
-    /// Of several, the one that does most harm.
+    /// If there are several rotations, the one that does most harm.
     pub rotation: Option<Rotation>,
     /// `None` unless the files decide whether it ends.
     pub seal_token: Option<SealToken>,

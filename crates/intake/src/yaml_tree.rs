@@ -243,7 +243,7 @@ impl Node {
         self.make_list()
     }
 
-    /// Of keys that are repeated, the last counts.
+    /// If the key is repeated, the last value counts.
     pub fn get(&self, key: &str) -> Option<&Self> {
         self.entries().iter().rev().find(|(name, _)| name == key).map(|(_, node)| node)
     }

@@ -97,7 +97,7 @@ impl<'r> Installation<'r> {
         self.set.metadata.namespace.as_deref().unwrap_or("default")
     }
 
-    /// Those of the objects that are in its namespace. A file may have several, or name none.
+    /// The objects in the installation's namespace. A file may have several, or name none.
     pub fn near<K: Object>(&self, objects: &'r [K]) -> impl Iterator<Item = &'r K> + use<'r, K> {
         let namespace = self.set.metadata.namespace.as_ref();
         objects

@@ -22,7 +22,7 @@ pub(super) struct FileReview {
 
 pub(super) struct Files<'f> {
     pub today: &'f Sources,
-    /// Those of `--to-files`.
+    /// The files that `--to-files` names.
     pub next: Option<&'f Sources>,
     pub from: &'f Server,
     pub to: &'f Server,

@@ -28,18 +28,19 @@ pub fn client_risk(id: &str) -> String {
     format!("client-{id}")
 }
 
-/// `others` are those of the backup, of growth and of the calendar.
+/// Merges what the drills have measured with what the files show. `others` are the risks of the backup, of
+/// growth and of the calendar.
 pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> Vec<Risk> {
     let mut risks = measured::risks(variant, forecast);
     risks.extend(failed_files::risks(variant));
     risks.extend(monitoring::risks(variant));
     let sheet = variant.deployment.facts.sheet();
     risks.iter_mut().chain(&mut others).for_each(|risk| risk.rest_on(guesses_of(risk.code, &sheet)));
-    let measured = risks.len();
+    let measured_count = risks.len();
     for finding in &variant.deployment.findings {
         let has_run = forecast.events.iter().any(|cost| Some(cost.event) == finding.shown_by);
         let read = Risk::from(finding);
-        if let Some(risk) = risks[..measured]
+        if let Some(risk) = risks[..measured_count]
             .iter_mut()
             .find(|risk| !foreseen::stands_alone(&read, variant) && explains(&read, risk))
         {
@@ -50,9 +51,10 @@ pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> V
             risk.causes.push(read.what);
             risk.advice = read.advice;
         } else if read.code == Code::SlowFailover && has_run {
-            // It names a time, which the drill has measured.
-        } else if let Some(risk) =
-            risks[measured..].iter_mut().find(|risk| risk.what == read.what && risk.guesses == read.guesses)
+            // The finding only estimates a time that the drill has measured.
+        } else if let Some(risk) = risks[measured_count..]
+            .iter_mut()
+            .find(|risk| risk.what == read.what && risk.guesses == read.guesses)
         {
             add_locations(risk, &read.locations);
         } else {
@@ -75,7 +77,7 @@ pub fn risks(variant: &Variant, forecast: &Forecast, mut others: Vec<Risk>) -> V
 fn warn_of_edit(risk: &mut Risk, variant: &Variant) {
     let notes = &variant.deployment.operations.notes;
     let warning = risk.locations.iter().find_map(|location| notes.edit_warning(location));
-    // The advice against that very effect edits no script.
+    // The advice of `NodesGoTogether` is about the same effect, and edits no script.
     if let (Some(advice), Some(warning)) = (&mut risk.advice, warning)
         && risk.code != Code::NodesGoTogether
     {
@@ -88,7 +90,7 @@ fn sort(risks: &mut [Risk]) {
     risks.sort_by(|a, b| rank(a).cmp(&rank(b)).then(b.month_s.total_cmp(&a.month_s)));
 }
 
-/// Gives the risks their reasons, and returns the entries that cover none.
+/// Marks each risk that an entry of the accept file covers, and returns the entries that cover none.
 pub fn accept<'e>(risks: &mut [Risk], entries: &'e [AcceptedFinding]) -> Vec<&'e AcceptedFinding> {
     let mut stale: Vec<_> = entries.iter().collect();
     for risk in risks.iter_mut() {
@@ -103,7 +105,8 @@ pub fn accept<'e>(risks: &mut [Risk], entries: &'e [AcceptedFinding]) -> Vec<&'e
     stale
 }
 
-/// Whether the drill that can show what was read has shown this risk, and both are about the same file.
+/// Whether a risk that was read in the files is the cause of a measured one: its drill has shown that risk,
+/// and both are about the same file.
 fn explains(read: &Risk, measured: &Risk) -> bool {
     let shares_a_file = read
         .locations

@@ -106,7 +106,7 @@ impl ClusterView {
         &self.non_voters
     }
 
-    /// Those of [`Self::running`] that vote.
+    /// The nodes of [`Self::running`] that vote.
     #[doc(hidden)]
     pub fn running_voters(&self) -> Vec<NodeId> {
         self.those(Presence::Running, &self.ids).filter(|id| !self.non_voters.contains(id)).cloned().collect()
@@ -197,7 +197,7 @@ impl ClusterView {
         self.has_other_members.load(Ordering::Relaxed)
     }
 
-    /// Of a list with one entry for each node, the entries of the nodes with this presence.
+    /// The entries of the nodes with this presence, from a list with one entry for each node.
     #[doc(hidden)]
     pub fn those<'t, T>(&self, presence: Presence, all: &'t [T]) -> impl Iterator<Item = &'t T> {
         all.iter().enumerate().filter(move |(index, _)| self.presence(*index) == presence).map(|(_, it)| it)

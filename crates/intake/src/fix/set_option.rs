@@ -22,7 +22,7 @@ impl<'h> Body<'h> {
         attribute.blocks().iter().map(|block| Self { owner: owner(&block.labels), hcl: block.body }).collect()
     }
 
-    /// Of several options with this key, the last counts.
+    /// If the key is repeated, the last option counts.
     pub fn option(self, key: &str) -> Option<&'h Attribute> {
         self.hcl.entries().into_iter().rfind(|entry| entry.key.eq_ignore_ascii_case(key))
     }

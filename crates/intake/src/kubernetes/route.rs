@@ -116,7 +116,7 @@ fn dead_end(server: &Server, workload: &Node, ingress: &Node) -> Option<Finding>
     )
 }
 
-/// Of ways that differ, one to all servers is taken, because it can do more harm.
+/// If the routes differ, one to all servers is chosen, because it can do more harm.
 fn choose(server: &Server, ways: Vec<&Way>) -> Option<Fact<Route>> {
     let mut routes: Vec<_> = ways.into_iter().map(|way| way.route(server)).collect();
     let safety = |route: &Fact<Route>| match route.value() {

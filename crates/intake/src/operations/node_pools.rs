@@ -10,7 +10,7 @@ const POOLS: [&str; 3] =
 const OF_MACHINE: &str =
     "node_config.spot node_config.preemptible node_config.machine_type capacity_type priority vm_size";
 
-/// Of several pools, each may hold only a part of the servers.
+/// If there are several pools, each may hold only a part of the servers.
 pub(super) fn read(stack: &Stack, Operations { notes, details, .. }: &mut Operations) {
     let is_own = |pool: &&Resource| POOLS.contains(&&*pool.kind) && names_the_server(&pool.name);
     let [Resource { values, location, .. }] = stack.resources.iter().filter(is_own).collect::<Vec<_>>()[..]

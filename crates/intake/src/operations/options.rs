@@ -22,7 +22,7 @@ impl<'s> Options<'s> {
         Self(source.text.lines().enumerate().filter_map(read).collect())
     }
 
-    /// Of several the last counts.
+    /// If the key is repeated, the last value counts.
     pub fn get(&self, key: &str) -> Option<&Located<&'s str>> {
         self.all(key).last()
     }

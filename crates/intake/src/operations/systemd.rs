@@ -277,7 +277,7 @@ fn excuses_crash(unit: &Unit) -> bool {
     statuses.any(|status| matches!(status, "1" | "2" | "FAILURE" | "KILL" | "SIGKILL"))
 }
 
-/// Of several clients, one that is not restarted counts.
+/// If there are several clients, one that is not restarted counts.
 fn client(unit: &Unit, commands: &[Command], reader: &mut Reader) {
     if reader.uncertainty.is_none() {
         let operations = &mut *reader.operations;

@@ -56,7 +56,7 @@ impl Unit {
         Some(Self { name: name.to_owned(), file: self.file.clone(), options, ..*self })
     }
 
-    /// Of several the last counts.
+    /// If the key is repeated, the last value counts.
     pub fn get(&self, key: &str) -> Option<&Located<String>> {
         self.all(key).pop()
     }

@@ -109,7 +109,7 @@ impl Evaluator<'_> {
         }
     }
 
-    /// Of a condition that is not known, the first branch is written.
+    /// Writes the first branch if the condition is not known.
     fn write_if(&self, directive: &IfDirective, text: &mut Text) {
         let IfDirective { if_expr: first, else_expr: second, endif_expr: end, .. } = directive;
         let condition = self.value(&first.cond_expr);

@@ -28,7 +28,7 @@ impl<'a> Facts<'a> {
         nodes.into_iter().filter(|node| self.run.info.scenario.votes(node)).count()
     }
 
-    /// Of the nodes with which the cluster began.
+    /// The number of voters with which the cluster began.
     pub(crate) fn voter_count(&self) -> usize {
         self.nodes().saturating_sub(self.run.info.scenario.non_voters().len())
     }

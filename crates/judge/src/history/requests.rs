@@ -132,7 +132,7 @@ impl<'h> Requests<'h> {
         self.sorted(us_from(start_ms)..us_from(end_ms))
     }
 
-    /// Those of them that were not served. Reads only the blocks that have one.
+    /// The requests of a period that were not served. Reads only the blocks that have one.
     pub fn unserved_within(&self, start_ms: f64, end_ms: f64) -> impl Iterator<Item = Request<'h>> + use<'h> {
         Sorted { skips_served_blocks: true, ..self.within(start_ms, end_ms) }.filter(|op| !op.is_served)
     }

@@ -13,7 +13,7 @@ use vaultquake_model::{
 };
 use vaultquake_policy::{Observation, decide};
 
-/// Of so many scenarios, one may have no verdict.
+/// One in this many scenarios may have no verdict.
 const SCENARIOS_PER_UNDECIDED: usize = 10;
 
 /// Gives the report its findings, its excuses and its verdict.
@@ -125,8 +125,8 @@ struct Coverage<'n> {
     planned: usize,
     undecided: Vec<&'n SuiteItem>,
     not_started: Vec<&'n SuiteItem>,
-    /// Those that failed in runs that left something undecided. A known failure must not hide that the rest
-    /// was not tested.
+    /// The scenarios that failed in runs that left something undecided. A known failure must not hide that
+    /// the rest was not tested.
     derailed: Vec<&'n SuiteItem>,
 }
 

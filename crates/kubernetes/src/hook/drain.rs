@@ -45,7 +45,7 @@ pub fn listed<'p>(pods: impl IntoIterator<Item = &'p Pod>) -> String {
     pods.into_iter().map(in_full).collect::<Vec<_>>().join(", ")
 }
 
-/// Those of a node's pods that a drain evicts, or why it must not begin.
+/// The pods of a node that a drain evicts, or why it must not begin.
 fn to_evict(mut pods: Vec<Pod>, consent: DrainConsent) -> Result<Vec<Pod>> {
     pods.retain(|pod| !stays(pod));
     let loses_data = |pod: &&Pod| {

@@ -17,7 +17,7 @@ pub fn taken_ports(blueprint: &Blueprint, first_port: u16) -> Vec<u16> {
     nodes_of(blueprint, first_port).into_iter().map(|node| node.host_port).filter(is_taken).collect()
 }
 
-/// The nodes with the ports in the written file, which come from `--port` or from an edit by the user.
+/// The nodes with the ports that the Compose file publishes. `--port` or an edit may have changed them.
 pub(super) fn nodes_in(blueprint: &Blueprint, compose: &Path) -> Result<Vec<ComposeNode>, ComposeError> {
     let text = fs::read_to_string(compose).map_err(ComposeError::io("cannot read", compose))?;
     let file: Value = serde_saphyr::from_str(&text)
@@ -70,8 +70,8 @@ mod tests {
     #[test]
     fn a_port_in_use_is_reported() {
         let blueprint = find_blueprint("alphapulse").unwrap();
-        let somebody = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
-        let port = somebody.local_addr().unwrap().port();
+        let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).unwrap();
+        let port = listener.local_addr().unwrap().port();
         assert_eq!(taken_ports(&blueprint, port).first(), Some(&port));
     }
 }

@@ -34,7 +34,7 @@ pub struct Restore<'r> {
 }
 
 impl Restore<'_> {
-    /// Those that these steps need beside the shared ones.
+    /// The shell functions that these steps need beside the shared ones.
     pub fn functions(&self) -> Vec<String> {
         let cluster = self.setting.cluster;
         let mut functions = vec![RESTORED.to_owned(), LOGS_IN.to_owned(), self.join_function()];

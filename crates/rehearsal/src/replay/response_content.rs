@@ -15,7 +15,7 @@ const DEPTH_MAX: usize = 3;
 pub struct Content {
     /// Having more or fewer of them is another access: policies, capabilities, the names in a certificate.
     pub grants: BTreeSet<String>,
-    /// Those of the grants that are policies of a token.
+    /// The grants that are policies of a token.
     pub policies: BTreeSet<String>,
     /// A secret or a plaintext, which must stay the same and is never shown.
     pub value: Value,

@@ -93,7 +93,7 @@ pub enum Monitoring {
 }
 
 impl Facts {
-    /// Of each fact, the one that is better known.
+    /// Merges two sets of facts. For each fact, the value that is better known wins.
     pub fn or(self, other: Self) -> Self {
         let product = self.product.clone().or(other.product.clone());
         let if_of_product = |version, claimed: Fact<Product>| {

@@ -48,7 +48,7 @@ struct LedgerState {
     unwritten: BTreeMap<RecordedRequest, (u32, f64)>,
     /// The first few, for the error of a start.
     rejected: BTreeSet<RecordedRequest>,
-    /// Those of the running process.
+    /// The refusals that the running process has received.
     refusals: BTreeSet<Refusal>,
     activity: Activity,
     /// Whether it keeps its tokens, and so logs in only when one ends.

@@ -76,7 +76,7 @@ impl Collecting<'_> {
         }
     }
 
-    /// Of a list in the order of the nodes, the entries of those that run.
+    /// The entries of running nodes, from a list with one entry for each node.
     fn running<T: Clone>(&self, all: &[T]) -> Vec<T> {
         self.view.those(Presence::Running, all).cloned().collect()
     }

@@ -26,7 +26,7 @@ pub struct ClusterSpec {
     /// The file with the engines, policies and objectives.
     pub blueprint: Option<PathBuf>,
     pub voters: Option<Voters>,
-    /// Those of the nodes that do not vote. They count only together with `voters`.
+    /// The nodes that do not vote. They count only together with `voters`.
     pub non_voters: Vec<NodeId>,
     /// The options of the first node. They decide the storage, the seal and TLS.
     pub config: Option<ServerConfig>,

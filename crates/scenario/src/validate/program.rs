@@ -20,7 +20,7 @@ const RATE_MAX: f64 = 20.0;
 const AT_ONCE_MAX: f64 = 64.0;
 pub(crate) const FILLED_IN: [&str; 3] = ["{server}", "{mount}", "{path}"];
 
-/// Outer `None`: an error was found.
+/// Returns `Some(None)` for a valid load that runs no program, and `None` after an error.
 pub(crate) fn check(
     checker: &mut ErrorCollector,
     raw: &RawLoad,
@@ -58,18 +58,18 @@ fn no_program_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Option
         ("failed", location(&raw.failed)),
         ("requires", location(&raw.requires)),
     ];
-    let mut fine = true;
+    let mut is_valid = true;
     for (key, at) in keys {
         if let Some(at) = at {
-            fine = false;
+            is_valid = false;
             let message = format!("the workload `{workload}` does not support `{key}`");
             checker.error(&at, message, "remove it, or write `workload: program`");
         }
     }
-    fine
+    is_valid
 }
 
-/// A program and its arguments, in which the words of `filled_in` are replaced.
+/// Checks a program and its arguments, which may contain the placeholders in `filled_in`.
 pub(crate) fn command(
     checker: &mut ErrorCollector,
     words: &Spanned<Vec<Text>>,
@@ -77,11 +77,11 @@ pub(crate) fn command(
 ) -> Option<Vec<String>> {
     checker.not_empty(words, "command", "write the program first, then its arguments")?;
     let (first, arguments) = words.value.split_first()?;
-    let mut fine = check_program(checker, first);
+    let mut is_valid = check_program(checker, first);
     for text in arguments {
-        fine &= only_known_placeholders(checker, text, filled_in);
+        is_valid &= only_known_placeholders(checker, text, filled_in);
     }
-    if fine { Some(words.value.iter().map(|text| text.value.clone()).collect()) } else { None }
+    if is_valid { Some(words.value.iter().map(|text| text.value.clone()).collect()) } else { None }
 }
 
 /// A name without a slash is not searched for here: the scenario may run on another machine, and is
@@ -103,8 +103,8 @@ fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
     let reason = match path.metadata() {
         Err(error) if error.kind() == std::io::ErrorKind::NotFound => "there is no such file".to_owned(),
         Err(error) => error.to_string(),
-        Ok(about) if !about.is_file() => "it is not a file".to_owned(),
-        Ok(about) if about.permissions().mode() & 0o111 == 0 => "it is not executable".to_owned(),
+        Ok(metadata) if !metadata.is_file() => "it is not a file".to_owned(),
+        Ok(metadata) if metadata.permissions().mode() & 0o111 == 0 => "it is not executable".to_owned(),
         Ok(_) => return true,
     };
     let help =
@@ -115,7 +115,7 @@ fn check_program(checker: &mut ErrorCollector, text: &Text) -> bool {
 
 /// Whether the placeholders in braces are known.
 pub(crate) fn only_known_placeholders(checker: &mut ErrorCollector, text: &Text, filled_in: &[&str]) -> bool {
-    let mut fine = true;
+    let mut is_valid = true;
     for part in text.value.split('{').skip(1) {
         let Some((word, _)) = part.split_once('}') else { continue };
         let braced = format!("{{{word}}}");
@@ -123,7 +123,7 @@ pub(crate) fn only_known_placeholders(checker: &mut ErrorCollector, text: &Text,
         if !is_a_word || filled_in.contains(&braced.as_str()) {
             continue;
         }
-        fine = false;
+        is_valid = false;
         let help = match word {
             "token" => "all users of this machine can read arguments; the token is in VAULT_TOKEN and \
                         BAO_TOKEN"
@@ -136,7 +136,7 @@ pub(crate) fn only_known_placeholders(checker: &mut ErrorCollector, text: &Text,
         };
         checker.error(text, format!("unknown placeholder `{}`", shorten(&braced)), help);
     }
-    fine
+    is_valid
 }
 
 fn timeout(checker: &mut ErrorCollector, text: Option<&Text>) -> Option<Span> {

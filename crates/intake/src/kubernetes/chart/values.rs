@@ -26,12 +26,12 @@ const OTHER_SWITCHES: &str = "\
     server.livenessProbe.enabled server.auditStorage.enabled server.ingress.enabled ui.enabled \
     server.route.enabled server.httproute.enabled server.gateway.httpRoute.enabled \
     server.gateway.tlsRoute.enabled snapshotAgent.enabled server.ha.raft.setNodeId";
-/// Of all switches, the charts' schemas let only these be texts.
+/// The only switches that the charts' schemas allow to be texts.
 const MAY_BE_TEXT: &str = "\
     injector.enabled server.auditStorage.enabled server.dataStorage.enabled server.enabled ui.enabled \
     snapshotAgent.enabled";
 pub const REPLICAS: &str = "server.ha.replicas";
-/// The charts take these as a structure, or as a template of one.
+/// The keys whose value is either a structure, or a text with a template that renders one.
 const TEMPLATED: [&str; 6] = [
     "server.affinity",
     "server.topologySpreadConstraints",
@@ -56,7 +56,7 @@ pub struct HelmRelease {
 }
 
 pub struct Values {
-    /// A default has the place of the nearest key above it that is written.
+    /// The user's values with the defaults. A default has the location of its nearest parent in the file.
     pub root: Node,
     pub chart: Chart,
     /// The keys whose defaults stand in for what could not be evaluated.
@@ -146,7 +146,7 @@ impl Values {
             (is_unevaluated(text) || text.starts_with(['$', '<'])) && !text.trim().contains('\n')
         };
         let hidden = paths.find(|path| self.root.text(path).is_some_and(is_placeholder));
-        // Whoever reads these notices the placeholder, and may still understand the rest.
+        // These two keep their placeholder, because their readers can use the rest of the text.
         let hidden =
             hidden.filter(|path| !["server.image.repository", "snapshotAgent.schedule"].contains(path));
         if hidden.is_some() || self.root.at(key).is_none() {
@@ -210,7 +210,7 @@ impl Values {
         self.root.at(key).is_some_and(|node| !is_empty(node))
     }
 
-    /// Such a part follows `global.enabled` unless it has a switch of its own.
+    /// A part of the chart, such as `injector`, follows `global.enabled` unless it has its own switch.
     pub fn has_part(&self, part: &str) -> bool {
         self.root.flag(&format!("{part}.enabled")).unwrap_or(self.is_on("global.enabled"))
     }
@@ -244,7 +244,7 @@ impl Values {
         json!({ "app.kubernetes.io/name": self.name, "app.kubernetes.io/instance": instance })
     }
 
-    /// An object whose name ends with `suffix`, at the place of `key`.
+    /// An object whose name ends with `suffix`, at the location of `key`.
     pub fn object(&self, kind: &str, suffix: &str, key: &str, mut outline: Value) -> Node {
         outline["kind"] = kind.into();
         outline["metadata"]["name"] = format!("{}{suffix}", self.full_name).into();

@@ -1,4 +1,4 @@
-//! `app-hides-credentials`: the error of a failed request does not take a token into the application's log.
+//! `app-hides-credentials`: the error of a failed request does not put a token into the application's log.
 
 use super::life::{Life, Requests};
 use super::{Checked, Findings, Invariant};
@@ -33,7 +33,7 @@ fn judge(life: &Life, found: &mut Findings) {
             );
             found.violate(Code::AppCredentialLogged, what, [failure.entry, entry]);
         }
-        // That may be its purpose, as it is that of `vault login`.
+        // Printing a token may be the program's purpose, as with `vault login`.
         (Some(_), None) => {
             found.tested = 1;
             found.note = Some("prints a token or its secret id on a healthy cluster too".into());

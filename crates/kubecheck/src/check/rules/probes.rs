@@ -110,7 +110,7 @@ fn health_path(query: &[&str]) -> String {
     format!("/v1/sys/health{}{}", if query.is_empty() { "" } else { "?" }, query.join("&"))
 }
 
-/// Of a parameter that is repeated, the first counts. One that cannot be parsed gives 400.
+/// If a parameter is repeated, its first value counts. One that cannot be parsed gives 400.
 fn status_code(query: &[&str], state: NodeState) -> u16 {
     let value = |name: &str| {
         let mut pairs = query.iter().map(|pair| pair.split_once('=').unwrap_or((pair, "")));

@@ -122,7 +122,7 @@ pub trait Commands {
     /// Sentences on the commands that no test runs on a real platform.
     fn untried(&self) -> Vec<String>;
 
-    /// Those of [`Self::untried`] that concern a runbook, which never sets a version.
+    /// The entries of [`Self::untried`] that concern a runbook, which never sets a version.
     fn untried_in_runbook(&self) -> Vec<String> {
         self.untried()
     }

@@ -42,7 +42,7 @@ pub struct Use {
     pub ttl_s: Option<u64>,
     /// The number of the client that replays it.
     pub sender: Option<usize>,
-    /// Of a login: whether the server chose the role, and the name of the alias.
+    /// Whether the server chose the role of a login.
     pub names_no_role: bool,
     pub alias: Option<String>,
     succeeded: u64,

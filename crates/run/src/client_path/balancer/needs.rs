@@ -49,7 +49,7 @@ pub struct Backend {
     pub public_name: Option<String>,
     /// The names that it expects in the nodes' certificates.
     pub verified_names: Vec<String>,
-    /// Of two that lead to the nodes, the higher gets the requests for the API.
+    /// If two lead to the nodes, the one with the higher rank gets the requests for the API.
     pub rank: usize,
 }
 
