@@ -122,8 +122,8 @@ fn deciding<'n>(night: &'n Night, promise: &Objective) -> Deciding<'n> {
     Deciding { readings: expecting, is_expected: true, undecided_in: BTreeSet::new() }
 }
 
-/// Replaces the readings of each scenario by one of all its valid runs, if the promise is a percentile. A miss
-/// in another run stays.
+/// Replaces the readings of each scenario by one of all its valid runs, if the promise is a percentile. A
+/// miss in another run stays.
 fn pooled<'n>(promise: &Objective, readings: Vec<Reading<'n>>) -> Vec<Reading<'n>> {
     let mut all = Vec::new();
     for of_item in readings.chunk_by(|one, next| one.item.name == next.item.name) {
