@@ -483,13 +483,12 @@ fn the_balancer_gets_the_rate_that_the_scenarios_metrics_need() {
 #[test]
 fn a_renewed_token_outlasts_the_election_of_the_twin() {
     let twin = Team::usual("").twin().unwrap();
-    let ttls: Vec<_> = planned(&twin, "every-end-under-leader-kill")
-        .unwrap()
-        .timeline
-        .iter()
-        .flat_map(|step| step.ttl)
-        .collect();
-    assert_eq!(ttls[..5], [38, 38, 20, 20, 6].map(Span::from_secs));
+    let ttls = |name| -> Vec<Span> {
+        planned(&twin, name).unwrap().timeline.iter().flat_map(|step| step.ttl).collect()
+    };
+    assert_eq!(ttls("every-end-under-leader-kill")[..5], [38, 38, 20, 20, 6].map(Span::from_secs));
+    // With 38 s it would not be renewed before the clock jumps, and the run would have no verdict.
+    assert_eq!(ttls("leader-ahead")[2], Span::from_secs(6));
 }
 
 #[test]

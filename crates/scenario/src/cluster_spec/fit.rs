@@ -272,7 +272,9 @@ fn allow_time(cluster: &ClusterSpec, unseal_takes: Span, scenario: &mut Scenario
 
 /// A token is renewed after a third of its TTL, and the rest must cover an election.
 fn let_tokens_outlast(election: Span, timeline: &mut [Step]) {
-    if timeline.iter().all(|step| step.target != Target::Leader) {
+    // Raft does not use the wall clock, so a jump of it causes no election.
+    let causes_an_election = |step: &Step| step.target == Target::Leader && step.fault != FaultKind::Clock;
+    if !timeline.iter().any(causes_an_election) {
         return;
     }
     let needed = Span::from_secs((3 * election.0.as_secs()).div_ceil(2));

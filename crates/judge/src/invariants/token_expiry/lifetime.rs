@@ -154,7 +154,11 @@ impl Lifetime {
                 }));
                 let times = lives.len() - 1;
                 let through: BTreeSet<_> = granted().map(|acted| acted.node).collect();
-                story.push(format!("renewed {times} times through {}", names(through)));
+                if through.is_empty() {
+                    story.push("never renewed".into());
+                } else {
+                    story.push(format!("renewed {times} times through {}", names(through)));
+                }
                 gap |= times < RENEWALS_MIN;
                 let last_ms = lives.iter().map(|life| life.until_ms).fold(0.0, f64::max);
                 // A renewal without a clear response may still take effect at any time.
