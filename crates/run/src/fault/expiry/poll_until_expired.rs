@@ -6,6 +6,7 @@ use crate::fault::{FaultContext, FaultError};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
+use tokio::sync::RwLock;
 use tokio::time::Instant;
 use vaultquake_client::Client;
 use vaultquake_model::Event;
@@ -16,6 +17,8 @@ const DEAD_FOR: Duration = Duration::from_secs(2);
 const ANSWER_WITHIN: Duration = Duration::from_secs(1);
 /// Responses may be unclear for this long, although the credential is still valid.
 const ELECTION: Duration = Duration::from_secs(20);
+/// While a node's responses are unclear, its watch lasts at most this much longer. An election can be slow.
+const FOR_A_CLEAR_RESPONSE: Duration = Duration::from_secs(20);
 /// While the credential is accepted, a wrong clock prolongs the watch by its offset, up to this time.
 const FOR_CLOCKS_MAX: Duration = Duration::from_secs(120);
 
@@ -27,7 +30,7 @@ pub struct Watch<'a> {
     pub every: Duration,
     /// The watch lasts at least this long.
     pub at_least: Duration,
-    /// The watch lasts at most this long, unless the credential is still accepted.
+    /// The watch lasts at most this long, unless the credential is still accepted or responses are unclear.
     pub at_most: Duration,
     /// While it is accepted, the watch lasts at most this much longer on right clocks.
     pub overtime: Duration,
@@ -39,13 +42,21 @@ pub struct WatchControl {
     /// While it is set, rejections do not end the watch. A revocation that got an error may have taken
     /// effect, but only rejections after an acknowledged one are evidence.
     pub awaits_revocation: AtomicBool,
-    /// Ends the watch when it is set.
-    pub over: AtomicBool,
+    /// Once it is set, the watch of each node ends with the next clear response.
+    over: AtomicBool,
+    /// Each running watch holds it for reading.
+    running: RwLock<()>,
 }
 
 impl WatchControl {
     pub fn awaiting_revocation() -> Arc<Self> {
-        Arc::new(Self { awaits_revocation: true.into(), over: false.into() })
+        Arc::new(Self { awaits_revocation: true.into(), ..Self::default() })
+    }
+
+    /// Ends the watches, and waits for their last responses.
+    pub async fn end(&self) {
+        self.over.store(true, Ordering::Relaxed);
+        drop(self.running.write().await);
     }
 }
 
@@ -65,6 +76,7 @@ impl Watch<'_> {
             let at_most = self.at_most;
             let overtime = self.overtime;
             context.background.lock().unwrap().spawn(async move {
+                let _running = control.running.read().await;
                 let mut ticks = tokio::time::interval(every);
                 ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);
                 let began = Instant::now();
@@ -72,15 +84,19 @@ impl Watch<'_> {
                 let mut until = at_most;
                 while began.elapsed() < until {
                     ticks.tick().await;
-                    if control.over.load(Ordering::Relaxed) {
-                        return;
-                    }
+                    let is_over = control.over.load(Ordering::Relaxed);
                     let sent_ms = journal.now_ms();
                     let alive = question.ask(&client, ANSWER_WITHIN).await.granted;
                     let fault = fault.clone();
                     let subject = subject.clone();
                     let node = node.clone();
                     journal.write(Event::Sighting { fault, subject, node, sent_ms, alive });
+                    if is_over && alive.is_some() {
+                        return;
+                    }
+                    if alive.is_none() {
+                        until = until.max((began.elapsed() + DEAD_FOR).min(at_most + FOR_A_CLEAR_RESPONSE));
+                    }
                     if alive == Some(true) {
                         let prolonged = at_most + overtime + view.clock_spread().min(FOR_CLOCKS_MAX);
                         until = (began.elapsed() + ELECTION).clamp(at_most, prolonged);
@@ -107,6 +123,38 @@ mod tests {
     use crate::fault::testing::{context, journal};
     use serde_json::json;
     use vaultquake_client::testing::Scripted;
+
+    #[tokio::test]
+    async fn a_watch_outlasts_unclear_responses_and_ends_with_a_clear_one() {
+        let has_leader = Arc::new(AtomicBool::new(false));
+        let seen_by_server = has_leader.clone();
+        let server = Scripted::start(move |_, _| {
+            let status = if seen_by_server.load(Ordering::Relaxed) { 403 } else { 503 };
+            Some((status, json!({})))
+        })
+        .await;
+        let (context, folder) = context(&[&server], None);
+        let control = WatchControl::awaiting_revocation();
+        let watch = Watch {
+            fault: "f1",
+            subject: "f1-token",
+            question: ProbeRequest::token("t"),
+            every: Duration::from_millis(50),
+            at_least: Duration::ZERO,
+            at_most: Duration::from_millis(100),
+            overtime: Duration::ZERO,
+            control: control.clone(),
+        };
+        watch.start(&context).unwrap();
+        tokio::time::sleep(Duration::from_millis(300)).await;
+        let elect = async {
+            tokio::time::sleep(Duration::from_millis(300)).await;
+            has_leader.store(true, Ordering::Relaxed);
+        };
+        tokio::join!(control.end(), elect);
+        let last = journal(&folder).pop().unwrap().event;
+        assert!(matches!(last, Event::Sighting { alive: Some(false), .. }), "{last:?}");
+    }
 
     #[tokio::test]
     async fn a_rejected_credential_is_watched_until_its_revocation_is_acknowledged() {

@@ -24,8 +24,6 @@ const ASK_EVERY: Duration = Duration::from_millis(250);
 /// The maximum time of the watch. It is long, so that a revocation through a node that is temporarily cut off
 /// is seen too.
 const WATCH_AT_MOST: Duration = Duration::from_secs(60);
-/// The last responses have arrived this long after the last request.
-const ANSWERED_AFTER: Duration = Duration::from_secs(2);
 
 struct Token {
     value: String,
@@ -89,8 +87,7 @@ impl Revoke {
             acts.revoke(index).await;
             control.awaits_revocation.store(false, Ordering::Relaxed);
             tokio::time::sleep(ORPHAN_FOR).await;
-            control.over.store(true, Ordering::Relaxed);
-            tokio::time::sleep(ANSWERED_AFTER).await;
+            control.end().await;
             // Removes the orphan. If this fails, its time to live ends it.
             let _ = left.post("auth/token/revoke", json!({ "token": orphan.value })).await;
         });
