@@ -102,7 +102,7 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
         is_quiet.then(|| Lead.text("The night found no new failure, regression or safety violation.")),
         Lead.text(Text::from(slo.gaps.join("; ")).between("The night cannot pass: ", ".")),
         Normal.text(Text::from(changes.join("; ")).between("Changed: ", ".")),
-        slo_measures::summary(&slo.measures),
+        slo_measures::summary(slo),
         Lead.text(promises),
         reason_for_colour(slo).map(|reason| Normal.text(reason)),
         next_step(slo, format).map(|step| Normal.text(with_code(&format!("Next: {step}."), format))),

@@ -2,8 +2,9 @@
 
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::{Block, Format, group, with_code};
-use crate::number_format::{duration, latency, percent};
-use vaultquake_model::{ErrorBudget, NightMeasures, ObjectiveId, SloReport};
+use crate::number_format::{counted, duration, latency, percent};
+use std::collections::BTreeSet;
+use vaultquake_model::{ErrorBudget, FindingKind, NightFinding, NightMeasures, ObjectiveId, SloReport};
 
 /// The usual promises of availability, the strictest first.
 const USUAL_SLOS: [f64; 5] = [99.99, 99.95, 99.9, 99.5, 99.0];
@@ -13,7 +14,8 @@ const ROOM: f64 = 2.0;
 const SAME_S: f64 = 1.0;
 
 /// What clients lose, in a sentence for each measure that has a figure.
-pub(crate) fn summary(measures: &NightMeasures) -> Option<Block> {
+pub(crate) fn summary(slo: &SloReport) -> Option<Block> {
+    let measures = &slo.measures;
     let mut sentences = Vec::new();
     if let Some(seconds) = measures.failover_s {
         let slower = measures.slowest_failover.as_ref().filter(|slowest| slowest.seconds > seconds + SAME_S);
@@ -23,6 +25,7 @@ pub(crate) fn summary(measures: &NightMeasures) -> Option<Block> {
             "In a failover, clients were not served for up to {usual}{}.",
             slower.unwrap_or_default()
         ));
+        sentences.extend(missed_failovers(&slo.findings));
     }
     if let Some(availability) = measures.availability_percent {
         let at_most = if measures.is_availability_upper_bound { "at most " } else { "" };
@@ -38,6 +41,25 @@ pub(crate) fn summary(measures: &NightMeasures) -> Option<Block> {
         ));
     }
     if sentences.is_empty() { None } else { Some(Lead.text(sentences.join(" "))) }
+}
+
+/// The figure leaves out other scenarios that failed. Once their findings are known, no other line above the
+/// tables would name them.
+fn missed_failovers(findings: &[NightFinding]) -> Option<String> {
+    let is_missed = |finding: &&NightFinding| {
+        finding.key.kind == FindingKind::Failure
+            && finding.key.check == ObjectiveId::FailoverMttr.name()
+            && finding.shown > 0
+            && !finding.key.scenario.is_empty()
+    };
+    let scenarios: BTreeSet<_> =
+        findings.iter().filter(is_missed).map(|finding| &finding.key.scenario).collect();
+    let first = scenarios.first()?;
+    let others = match scenarios.len() as u64 - 1 {
+        0 => String::new(),
+        count => format!(" and {}", counted(count, "other scenario")),
+    };
+    Some(format!("The failover missed its limit in {first}{others}."))
 }
 
 /// How the month was charged. `None` if the row of a promise says that.

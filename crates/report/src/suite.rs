@@ -82,7 +82,9 @@ fn counts(report: &SuiteReport, shards: &Shards) -> String {
     let runs = number_format::counted(report.runs.len() as u64, "run");
     let mut text =
         if counted.is_empty() { "nothing ran".to_owned() } else { format!("{runs}: {}", counted.join(", ")) };
-    let is_missing = |left: &&LeftOut| matches!(left.reason, LeftOutFor::Budget | LeftOutFor::Skipped);
+    let is_missing = |left: &&LeftOut| {
+        matches!(left.reason, LeftOutFor::Budget | LeftOutFor::Skipped | LeftOutFor::Interrupted)
+    };
     let missing = report.left_out.iter().filter(is_missing).count() as u64;
     if missing > 0 {
         let _ = write!(text, "; {} of tonight did not run", number_format::counted(missing, "scenario"));

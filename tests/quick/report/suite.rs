@@ -87,6 +87,8 @@ fn what_needs_a_look_stands_first_and_the_gravest_is_the_headline() {
     assert!(headline(&night).contains("INCONCLUSIVE"));
     night.runs.retain(|run| run.verdict == Some(Verdict::Pass));
     assert!(headline(&night).contains("PASS: 2 runs: 2 passed; 1 scenario of tonight did not run"));
+    night.left_out.iter_mut().for_each(|left| left.reason = LeftOutFor::Interrupted);
+    assert!(headline(&night).contains("of tonight did not run"));
     night.end = SuiteEnd::UnderWay;
     assert!(headline(&night).contains("was killed"));
     night.runs.clear();
@@ -223,6 +225,23 @@ fn a_night_without_promises_has_figures_and_the_lines_that_would_promise_them() 
         let has_its_own_line = text.lines().any(|line| line.trim() == "failover: 26s");
         assert!(has_its_own_line, "{text}");
     }
+}
+
+#[test]
+fn the_figure_of_a_failover_does_not_hide_a_known_miss() {
+    let finding = |scenario: &str, shown: usize| {
+        let finding = serde_json::json!({
+            "kind": "failure", "item": scenario, "scenario": scenario, "check": "failover.mttr",
+            "status": "known", "decides": false, "summary": "too slow", "shown": shown, "refuted": 0,
+            "since": "2027-01-01T00:00:00Z", "since_night": 1, "has_cluster_changed": false,
+        });
+        serde_json::from_value(finding).unwrap()
+    };
+    let findings = vec![finding("cut-off", 1), finding("frozen", 1), finding("another-night", 0)];
+    let measures = vaultquake_model::NightMeasures { failover_s: Some(13.0), ..Default::default() };
+    let slo = SloReport { findings, measures, ..passed_slo() };
+    let text = report::shards_markdown(&night(), &report::Shards::default(), Some(&slo));
+    assert!(text.contains("The failover missed its limit in cut-off and 1 other scenario."), "{text}");
 }
 
 #[test]
