@@ -1,7 +1,8 @@
 //! Which run of a night comes next, and whether it may share the machine. Starts nothing.
 //!
 //! Emptying the machine for a single run wastes time. So what must run alone is deferred, and its time is
-//! reserved.
+//! reserved. Towards the end the runs go one by one, because a run alone seldom needs a repeat. If that would
+//! leave some of them out, they go on sharing the machine.
 
 use super::plan::{Plan, SuiteEntry};
 use super::rounded;
@@ -110,8 +111,11 @@ impl Queue {
                 return Next::Spare(self.spare.remove(index));
             }
         }
+        let one_by_one: Duration = self.waiting.iter().map(|entry| self.time_for(entry)).sum();
+        let may_share =
+            |entry: &SuiteEntry| can_be_repeated(entry) || one_by_one > free && self.time_for(entry) <= free;
         let movable =
-            self.waiting.iter().take_while(|entry| !self.keeps_its_position(entry) && can_be_repeated(entry));
+            self.waiting.iter().take_while(|entry| !self.keeps_its_position(entry) && may_share(entry));
         let index = movable.take(LOOKAHEAD).position(can_start);
         match index.and_then(|index| self.waiting.remove(index)) {
             Some(entry) if is_exclusive(&entry) => {
@@ -239,6 +243,15 @@ mod tests {
             [750, 950, 850, 800].map(|at| next(&mut queue, at, false)),
             ["a alone", "too late", "nothing", "spare"]
         );
+    }
+
+    #[test]
+    fn runs_that_would_not_fit_one_by_one_share_the_time_that_the_repeats_leave() {
+        let mut queue = queue(&["a", "b", "c"]);
+        let failed = queue.waiting.pop_front().unwrap();
+        queue.repeat(failed);
+        assert_eq!([false, true, true].map(|runs| next(&mut queue, 750, runs)), ["b", "c", "nothing"]);
+        assert_eq!(next(&mut queue, 850, false), "a alone");
     }
 
     #[test]
