@@ -83,7 +83,7 @@ fn judge_except(facts: &Facts, bound: Bound, is_explained: &dyn Fn(&AlertRow) ->
     if more > 0 {
         clauses.push(format!("{more} more in the report"));
     }
-    if verdict == Verdict::Inconclusive {
+    if verdict != Verdict::Pass {
         clauses.extend(uncertainties);
     }
     clauses.extend(asides);
@@ -444,6 +444,14 @@ mod tests {
             judged_with(&[], &[(DOWN, AlertForm::Documented, fault_ms() + after_ms)], watched(&[]), extras).0
         };
         assert_eq!((fired(9e3), fired(-1e3)), (Verdict::Pass, Verdict::Fail));
+    }
+
+    #[test]
+    fn a_false_alarm_names_the_scrape_that_failed() {
+        let early = [(DOWN, AlertForm::Documented, fault_ms() - 1e3)];
+        let (verdict, _, note) = judged(&[], &early, watched(&["the job gets HTTP status 400"]));
+        assert_eq!(verdict, Verdict::Fail);
+        assert!(note.ends_with("the job gets HTTP status 400"), "{note}");
     }
 
     #[test]
