@@ -59,10 +59,9 @@ fn red_only_for_news() -> Result<(), Failed> {
             fs::read(directory.join(date).join("slo.json")).unwrap_or_else(|_| panic!("{}", ended.all()));
         (ended, serde_json::from_slice::<SloReport>(&json).unwrap())
     };
-    let (ended, first) = night("2026-03-01", &["--against", "vaultquake.yaml"]);
+    let (ended, first) = night("2026-03-01", &[]);
     ended.expect_code(1);
     assert!(first.findings[0].status == FindingStatus::New && first.findings[0].shown > 1, "{first:?}");
-    assert!(first.benchmarks[0].baseline_ms.len() > 1, "{first:?}");
 
     fs::create_dir(directory.join("2026-03-02"))?;
     fs::copy(directory.join("2026-03-01/nights.json"), directory.join("2026-03-02/nights.json"))?;
@@ -84,8 +83,12 @@ fn red_only_for_news() -> Result<(), Failed> {
     fs::write(directory.join("vaultquake.yaml"), one_node() + "# An edit.\n")?;
     fs::rename(directory.join("2026-03-02"), directory.join("2026-03-03"))?;
     let (_, third) = night("2026-03-03", &["--for", "90s"]);
-    assert_eq!(third.changes, ["vaultquake.yaml:7"]);
+    assert_eq!(third.changes, ["vaultquake.yaml:7"], "{third:?}");
     assert!(!third.benchmarks[0].baseline_ms.is_empty(), "{third:?}");
+
+    // Comparisons come last. One can find a regression by chance, and then no commit becomes the baseline.
+    let (_, compared) = night("2026-03-04", &["--against", "vaultquake.yaml"]);
+    assert!(compared.benchmarks[0].baseline_ms.len() > 1, "{compared:?}");
     Ok(())
 }
 
