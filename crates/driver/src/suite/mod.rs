@@ -120,9 +120,9 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     }
     let history_key = history_key(&plan, &cluster);
     let launcher = Launcher::new(cluster, terminal.clone());
+    let _lock = terminal.lock_machine()?;
     leave_out_without_server(&mut plan, &launcher);
     report::left_out_terminal(&plan.left_out, false).lines().for_each(|line| terminal.line(line));
-    let _lock = terminal.lock_machine()?;
     let history = HistoryFile::read(&typed.out, history_key).map_err(CommandError::setup)?;
     terms.needs_comparison = baseline.is_some();
     if baseline.is_none() && plan.policy.fail_on == FailOn::News {
