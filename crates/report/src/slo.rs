@@ -113,7 +113,8 @@ pub(crate) fn lead(slo: &SloReport, format: Format) -> Block {
 
 /// The most urgent thing to do. `None` if the night asks for nothing.
 fn next_step(slo: &SloReport, format: Format) -> Option<String> {
-    let (place, page) = if format == Format::Terminal { ("above", " in index.html") } else { ("below", "") };
+    let place = if format == Format::Terminal { "above" } else { "below" };
+    let page = if format == Format::Terminal { " in index.html" } else { "" };
     let is_missed = |row: &PromiseRow| row.status == PromiseStatus::Missed && row.accepted.is_none();
     if let Some(first) = slo.findings.iter().find(|finding| finding.decides) {
         let evidence =

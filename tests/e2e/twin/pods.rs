@@ -35,8 +35,13 @@ struct BeforeTheHeal {
     evidence: String,
 }
 
-fn before_the_heal(fault: &str, heal_after_s: u32, next_step: &str) -> Result<BeforeTheHeal, Failed> {
-    let team = Team { place: place(&format!("twin-pods-{fault}{}", next_step.len())) };
+fn before_the_heal(
+    name: &str,
+    fault: &str,
+    heal_after_s: u32,
+    next_step: &str,
+) -> Result<BeforeTheHeal, Failed> {
+    let team = Team { place: place(&format!("twin-pods-{name}")) };
     fs::create_dir_all(team.place.join("infra"))?;
     team.write("infra/values.yaml", VALUES);
     team.write("infra/vaultquake.yaml", &format!("kind: deployment\nserver: {FROM}\nroute: leader\n"));
@@ -68,7 +73,7 @@ fn before_the_heal(fault: &str, heal_after_s: u32, next_step: &str) -> Result<Be
 }
 
 pub fn replaced_at_once(fault: &str) -> Result<(), Failed> {
-    let BeforeTheHeal { served, failed, evidence } = before_the_heal(fault, 18, "")?;
+    let BeforeTheHeal { served, failed, evidence } = before_the_heal(fault, fault, 18, "")?;
     assert!(evidence.contains("started again"), "{evidence}");
     assert!(served > 4 * failed, "{failed} reads failed, and {served} were served");
     Ok(())
@@ -76,14 +81,14 @@ pub fn replaced_at_once(fault: &str) -> Result<(), Failed> {
 
 pub fn kept_away_for_a_later_step() -> Result<(), Failed> {
     let later = "{ at: 20s, pause: follower, heal_after: 1s, when: whole }";
-    let BeforeTheHeal { served, failed, evidence } = before_the_heal("kill", 18, later)?;
+    let BeforeTheHeal { served, failed, evidence } = before_the_heal("kept-away", "kill", 18, later)?;
     assert!(!evidence.contains("started again"), "{evidence}");
     assert!(served > 4 * failed, "{failed} reads failed, and {served} were served");
     Ok(())
 }
 
 pub fn lost_machine() -> Result<(), Failed> {
-    let BeforeTheHeal { served, failed, .. } = before_the_heal("lose-host", 25, "")?;
+    let BeforeTheHeal { served, failed, .. } = before_the_heal("lost", "lose-host", 25, "")?;
     assert!(4 * served.min(failed) > served + failed, "{failed} reads failed, and {served} were served");
     Ok(())
 }

@@ -69,7 +69,8 @@ pub(super) fn judge(night: &Night, promise: &Objective) -> JudgedPromise {
     let Deciding { readings, is_expected, undecided_in } = deciding(night, promise);
     sum_up(&readings, &mut row);
     if !undecided_in.is_empty() {
-        row.note += &format!("; undecided in {}", Vec::from_iter(undecided_in).join(", "));
+        let scenarios: Vec<_> = undecided_in.into_iter().collect();
+        row.note += &format!("; undecided in {}", scenarios.join(", "));
     }
     for reading in &readings {
         let scenario = if reading.item.is_benchmark { "" } else { &reading.item.item.scenario };

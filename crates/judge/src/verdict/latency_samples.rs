@@ -33,7 +33,10 @@ pub(super) fn latency_samples(facts: &Facts) -> LatencySamples {
     let mut all = LatencySamples::new();
     for (id, limit_ms) in limits_ms {
         let Some(level) = ServiceLevel::of(id) else { continue };
-        let (LevelFigure::Percentile(percent), None) = (level.figure, level.phase) else { continue };
+        let LevelFigure::Percentile(percent) = level.figure else { continue };
+        if level.phase.is_some() {
+            continue;
+        }
         let sampler = Sampler { facts, busy_machine: &busy_machine, steady, percent, limit_ms };
         let parts = facts.parts.iter().filter(|part| level.includes(part.op, &part.route));
         let samples: Option<Vec<_>> = parts.map(|part| sampler.sample(part)).collect();
