@@ -112,8 +112,11 @@ impl Queue {
             }
         }
         let one_by_one: Duration = self.waiting.iter().map(|entry| self.time_for(entry)).sum();
-        let may_share =
-            |entry: &SuiteEntry| can_be_repeated(entry) || one_by_one > free && self.time_for(entry) <= free;
+        let fits_only_in_parallel = |entry: &SuiteEntry| {
+            let time = self.time_for(entry);
+            time <= free && one_by_one + running as u32 * time > free
+        };
+        let may_share = |entry: &SuiteEntry| can_be_repeated(entry) || fits_only_in_parallel(entry);
         let movable =
             self.waiting.iter().take_while(|entry| !self.keeps_its_position(entry) && may_share(entry));
         let index = movable.take(LOOKAHEAD).position(can_start);
