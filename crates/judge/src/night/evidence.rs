@@ -1,13 +1,14 @@
 //! What a night is judged by: its runs, its promises, and the earlier nights.
 
 use crate::compare::experiment::{Settings, settings};
+use crate::compare::metrics::direction;
 use crate::disruption::{Disruption, Meter};
 use crate::verdict::{Cause, LatencySamples, Validity};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    AcceptedCheck, ChartData, Entry, Event, FailOn, FaultKind, FindingKey, FindingKind, LoadRow,
-    NightHistory, Objective, Phase, Route, RunResult, Scenario, SuiteItem, SuiteReport, SuiteRun, Verdict,
-    needs_the_whole_machine,
+    AcceptedCheck, ChartData, Direction, Entry, Event, FailOn, FaultKind, FindingKey, FindingKind, LoadRow,
+    NightHistory, Objective, ObjectiveId, ObjectiveRow, Phase, Route, RunResult, Scenario, SuiteItem,
+    SuiteReport, SuiteRun, Verdict, needs_the_whole_machine,
 };
 
 /// The words of a balancer's file that are followed by a number that times its health checks. No other part
@@ -140,8 +141,15 @@ fn calm_read_ms(result: &RunResult, charts: &ChartData) -> Option<f64> {
     reads.filter_map(of_route).reduce(f64::max)
 }
 
+/// Such an outage lasts as long as its scenario wants, so it is neither a failover nor the cost of a fault.
+fn demands_an_outage(row: &ObjectiveRow) -> bool {
+    let id = ObjectiveId::from_id(&row.id);
+    let is_an_outage = matches!(id, Some(ObjectiveId::FailoverMttr | ObjectiveId::FailoverRto));
+    row.gating && is_an_outage && direction(&row.target) == Direction::Higher
+}
+
 fn cost(scenario: &Scenario, result: &RunResult, charts: &ChartData) -> Option<(String, Disruption)> {
-    if !scenario.limits_an_outage() {
+    if !scenario.limits_an_outage() || result.objectives.iter().any(demands_an_outage) {
         return None;
     }
     let (first, last) = result.faults.first().zip(result.faults.last())?;
@@ -276,5 +284,24 @@ impl<'n> Night<'n> {
 
     pub fn item(&self, name: &str) -> Option<&ItemRuns<'n>> {
         self.items.iter().find(|item| item.name == name)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::verdict::judge_and_picture;
+    use vaultquake_model::testing::kill_run;
+
+    #[test]
+    fn an_outage_that_a_scenario_demands_is_no_cost() {
+        let has_cost = |target: &str| {
+            let mut run = kill_run().promise("failover.rto", target).build();
+            run.info.scenario.expect = vec!["failover.rto".into()];
+            let (result, charts) = judge_and_picture(&run);
+            cost(&run.info.scenario, &result, &charts).is_some()
+        };
+        assert!(has_cost("< 60 s") && has_cost("= 0 s"));
+        assert!(!has_cost(">= 1 s"));
     }
 }
