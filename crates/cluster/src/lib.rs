@@ -19,3 +19,4 @@ pub mod server;
 pub mod server_log;
 pub mod services;
 pub mod snapshot;
+pub mod tasks;

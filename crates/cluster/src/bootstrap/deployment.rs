@@ -5,6 +5,7 @@ use super::engines::seconds;
 use super::resource_log::record_before_create;
 use super::{BootstrapError, CreatedResource, Identities, Progress, ResourceLog, engines};
 use crate::backend::{Credentials, TenantAccess};
+use crate::tasks::try_join_all;
 use serde_json::{Value, json};
 use std::time::Instant;
 use vaultquake_client::{Client, ClientError};
@@ -88,7 +89,7 @@ pub async fn apply_with(
         let identity = shared.as_ref().map(|shared| (shared, number));
         make_tenant(operator, blueprint, prefix, &approle, tenant, identity)
     });
-    access.tenants = futures_util::future::try_join_all(made).await?;
+    access.tenants = try_join_all(made).await?;
     progress.step(&format!("{} tenants with AppRole tokens", tenants.len()), began.elapsed());
     Ok(())
 }

@@ -6,7 +6,7 @@
 //! contact. No node is healthy unless exactly one is active.
 
 use crate::backend::{Cluster, HealthSource, Node};
-use futures_util::future::join_all;
+use crate::tasks::join_all;
 use serde_json::Value;
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError, LoadClient, wait_until};

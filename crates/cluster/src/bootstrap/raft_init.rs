@@ -4,6 +4,7 @@
 use super::node_health::{wait_for_redundancy, wait_until_healthy};
 use super::{BootstrapError, Progress, QuickStart, SavedState, unseal};
 use crate::backend::{Cluster, Credentials, DataDir, Node, Signal};
+use crate::tasks::try_join_all;
 use serde_json::json;
 use std::path::Path;
 use std::time::{Duration, Instant};
@@ -132,7 +133,7 @@ async fn form_on_shared_storage(
         cluster.start(&node.id).await?;
         unseal(&Client::new(&node.endpoint)?, &access, INIT_WITHIN).await
     });
-    futures_util::future::try_join_all(standbys).await?;
+    try_join_all(standbys).await?;
     wait_until_healthy(cluster, &leader, &access.root_token, VOTERS_WITHIN).await?;
     progress.step(&format!("start and unseal {} standbys", others.len()), began.elapsed());
     Ok(Formed { access, joins: Vec::new(), ready_at: Instant::now(), reused_state: false })
@@ -152,7 +153,7 @@ async fn form_with(
     let began = Instant::now();
     tracing::info!("starting {} nodes", nodes.len());
     let starts = nodes.iter().map(|node| cluster.start(&node.id));
-    futures_util::future::try_join_all(starts).await?;
+    try_join_all(starts).await?;
     progress.step(&format!("start {} nodes", nodes.len()), began.elapsed());
     let access = match (reused, nodes.first()) {
         (Some(access), _) => access,
@@ -245,7 +246,7 @@ async fn join_all(
         let suffrage = Suffrage::of(&node.id, non_voters);
         join_as(suffrage, node, first_addr, ca_text.as_deref(), &access, &operator, within)
     });
-    let joins = futures_util::future::try_join_all(joins).await?;
+    let joins = try_join_all(joins).await?;
     progress.step(&describe_joins(others.len(), non_voters.len()), began.elapsed());
 
     let began = Instant::now();

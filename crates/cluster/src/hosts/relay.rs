@@ -3,6 +3,7 @@
 use super::host::Host;
 use crate::machine::priority;
 use crate::machine::tunnel::Stream;
+use crate::tasks::spawn;
 use std::io;
 use std::net::{SocketAddr, TcpListener};
 use std::sync::{Arc, LazyLock};
@@ -37,12 +38,12 @@ impl Relay {
         listener.set_nonblocking(true)?;
         let _entered = RUNTIME.enter();
         let waiting = tokio::net::TcpListener::from_std(listener.try_clone()?)?;
-        let accepting = tokio::spawn(async move {
+        let accepting = spawn(async move {
             loop {
                 match waiting.accept().await {
                     Ok((stream, _)) => {
                         let _ = stream.set_nodelay(true);
-                        tokio::spawn(serve(stream));
+                        spawn(serve(stream));
                     }
                     Err(_) => tokio::time::sleep(std::time::Duration::from_millis(5)).await,
                 }

@@ -3,6 +3,7 @@
 
 use super::blocking;
 use super::child::{ChildProcess, poll_until};
+use crate::tasks::spawn;
 use rustix::fs::{MemfdFlags, memfd_create};
 use rustix::process::Signal;
 use std::ffi::OsStr;
@@ -57,7 +58,7 @@ pub async fn run_program(
     let mut group = started.await?;
     let kept = Arc::new(Mutex::new(Vec::new()));
     let reader = Receiver::from_owned_fd(reader.into())?;
-    let reading = tokio::spawn(drain(reader, kept.clone(), keep));
+    let reading = spawn(drain(reader, kept.clone(), keep));
     let in_time = poll_until(within, || group.0.is_over()).await;
     group.0.destroy_group();
     let ended = group.0.ended();

@@ -1,5 +1,6 @@
 //! Carries many connections over one pair of pipes. One end opens them, and the other accepts them.
 
+use crate::tasks::spawn;
 use std::collections::HashMap;
 use std::io::{self, ErrorKind};
 use std::sync::{Arc, Mutex};
@@ -65,13 +66,13 @@ impl Connections {
         let outgoing = self.outgoing.clone();
         let (sender, mut received) = mpsc::unbounded_channel();
         self.incoming.lock().unwrap().insert(connection, sender);
-        tokio::spawn(async move {
+        spawn(async move {
             while let Some(payload) = received.recv().await {
                 writer.write_all(&payload).await?;
             }
             writer.shutdown().await
         });
-        tokio::spawn(async move {
+        spawn(async move {
             let mut buffer = vec![0; PAYLOAD_MAX];
             while let Ok(len @ 1..) = reader.read(&mut buffer).await {
                 outgoing
@@ -133,7 +134,7 @@ impl Tunnel {
         let (acceptor, accepted) = mpsc::unbounded_channel();
         let connections = Connections { outgoing, incoming: Arc::default() };
         let served = connections.clone();
-        tokio::spawn(async move {
+        spawn(async move {
             let ended = tokio::try_join!(served.receive(input, acceptor), send(frames, output));
             tracing::debug!("the tunnel ended: {ended:?}");
             served.incoming.lock().unwrap().clear();
@@ -146,7 +147,7 @@ impl Tunnel {
         self.opened += 1;
         let connection = self.connections.add(self.opened);
         if self.connections.outgoing.send(Frame::empty(FrameKind::Open, self.opened)).await.is_ok() {
-            tokio::spawn(relay(connection, stream));
+            spawn(relay(connection, stream));
         }
     }
 

@@ -4,7 +4,7 @@ use super::agent_connection::{Abilities, AgentLauncher, Connection, unexpected};
 use super::agent_protocol::{Request, Response};
 use super::monotonic_clock::instant_of;
 use super::node_impairments::Part;
-use futures_util::future::join_all;
+use crate::tasks::join_all;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;

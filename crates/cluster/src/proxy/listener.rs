@@ -3,6 +3,7 @@
 use super::connection::{Line, carry};
 use super::link_state::Network;
 use super::peer_lookup::Dialers;
+use crate::tasks::spawn;
 use std::net::SocketAddr;
 use std::sync::Arc;
 use std::time::Duration;
@@ -37,7 +38,7 @@ pub async fn serve(front: Front, listener: Listener, network: Arc<Network>) {
     loop {
         match listener.0.accept().await {
             Ok((stream, peer)) => {
-                tokio::spawn(admit(front.clone(), network.clone(), stream, peer));
+                spawn(admit(front.clone(), network.clone(), stream, peer));
             }
             Err(_) => tokio::time::sleep(AFTER_ERROR).await,
         }

@@ -7,6 +7,7 @@
 
 use crate::machine::ports::{self, ReservedPort};
 use crate::machine::{poll_until, sockets};
+use crate::tasks::spawn;
 use rustix::io::ioctl_fionread;
 use serde::Deserialize;
 use std::collections::{HashSet, VecDeque};
@@ -244,7 +245,7 @@ impl Collector {
         socket.bind(listen)?;
         let listener = socket.listen(BACKLOG)?;
         self.shared.mode.send_replace(Mode::Reads);
-        *self.serving.lock().unwrap() = Some(tokio::spawn(serve(listener, self.shared.clone())));
+        *self.serving.lock().unwrap() = Some(spawn(serve(listener, self.shared.clone())));
         Ok(())
     }
 

@@ -4,6 +4,7 @@
 
 use super::service_account_token::{AUDIENCE, Claims, Signer};
 use crate::hosts::Stream;
+use crate::tasks::spawn;
 use http_body_util::{BodyExt, Full, Limited};
 use hyper::body::{Bytes, Incoming};
 use hyper::service::service_fn;
@@ -83,7 +84,7 @@ impl Kubernetes {
             signer: Signer::generate()?,
             accounts: Mutex::new(HashSet::from([reviewer])),
         });
-        let serving = tokio::spawn(serve(listener, Some(TlsAcceptor::from(Arc::new(tls))), cluster.clone()));
+        let serving = spawn(serve(listener, Some(TlsAcceptor::from(Arc::new(tls))), cluster.clone()));
         Ok(Self { url: format!("https://{address}"), ca_pem, cluster, serving })
     }
 
@@ -94,7 +95,7 @@ impl Kubernetes {
         let listener = TcpListener::bind((address.ip(), 0)).await?;
         self.url = format!("http://{}", listener.local_addr()?);
         self.serving.abort();
-        self.serving = tokio::spawn(serve(listener, None, self.cluster.clone()));
+        self.serving = spawn(serve(listener, None, self.cluster.clone()));
         Ok(self)
     }
 
@@ -161,7 +162,7 @@ async fn serve(listener: TcpListener, tls: Option<TlsAcceptor>, cluster: Arc<Clu
         };
         let tls = tls.clone();
         let cluster = cluster.clone();
-        tokio::spawn(tokio::time::timeout(CONNECTION_WITHIN, async move {
+        spawn(tokio::time::timeout(CONNECTION_WITHIN, async move {
             let stream: Box<dyn Stream> = match tls {
                 Some(tls) => {
                     // A client that does not trust the certificate ends the connection here.

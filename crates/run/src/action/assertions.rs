@@ -2,10 +2,10 @@
 
 use super::execute::{client_for, listing};
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
-use futures_util::future::join_all;
 use reqwest::Method;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::{Assertion, Event, NodeAnswered, NodeSelector};
 
 impl ActionContext {

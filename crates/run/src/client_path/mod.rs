@@ -34,7 +34,6 @@ pub use recorded::Recorded;
 pub use setting::ClientEnvironment;
 
 use application::RunningApplication;
-use futures_util::future::join_all;
 use pod_client::PodSetup;
 use pod_hook::PodHook;
 use recorder::{Recorder, RecorderOptions};
@@ -43,6 +42,8 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::tasks::join_all;
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_input::client_path::users_file;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::Journal;
@@ -188,7 +189,7 @@ impl RunningPath {
     /// Returns once the client has delivered its secret.
     async fn watch(&mut self, watch: Watch) -> Result<()> {
         let watch = Arc::new(watch);
-        self.watching.spawn(watch.clone().run());
+        spawn_in(&mut self.watching, watch.clone().run());
         watch.first_delivery().await?;
         self.clients.push(watch);
         Ok(())

@@ -12,6 +12,7 @@ use tokio::io::{AsyncBufReadExt, AsyncWriteExt, BufReader, Lines};
 use tokio::process::{Child, ChildStdin, ChildStdout, Command};
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio::time::timeout;
+use vaultquake_cluster::tasks::spawn;
 use vaultquake_input::read_text;
 use vaultquake_model::error::Result;
 use vaultquake_model::{PodCommand, PodReport, PodStatus};
@@ -56,7 +57,7 @@ impl PodHook {
         let (input, output) = child.stdin.take().zip(child.stdout.take()).expect("both are pipes");
         let (commands, queued) = unbounded_channel();
         let mut reports = BufReader::new(output).lines();
-        tokio::spawn(write_commands(queued, input));
+        spawn(write_commands(queued, input));
         let hook = Self { commands, slots: Arc::default(), child: Mutex::new(Some(child)), log };
         hook.send(PodCommand::Prepare { files });
         let Ok(Some(PodReport::Prepared { namespace, account, api_url })) =
@@ -64,7 +65,7 @@ impl PodHook {
         else {
             return Err(hook.close().await.err().unwrap_or_else(|| last_words(&hook.log).into()));
         };
-        tokio::spawn(dispatch(reports, hook.slots.clone(), hook.log.clone()));
+        spawn(dispatch(reports, hook.slots.clone(), hook.log.clone()));
         Ok((hook, PodAccount { namespace, name: account, api_url }))
     }
 

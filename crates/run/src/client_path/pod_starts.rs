@@ -12,6 +12,7 @@ use std::time::{Duration, Instant};
 use tokio::sync::{Semaphore, watch};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
+use vaultquake_cluster::tasks::spawn;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::{Journal, put_whole};
 use vaultquake_model::{PODS_PER_CLIENT, PodStatus, PodStep, bail};
@@ -127,7 +128,7 @@ impl ClientPods {
             let number = self.started.fetch_add(1, Ordering::Relaxed) + 1;
             let pods = self.clone();
             let pod = Pod::requested(&self.client, number, Some(&fault), &self.journal);
-            tokio::spawn(async move {
+            spawn(async move {
                 pods.follow(Arc::new(pod)).await;
                 drop(slot);
             });

@@ -4,11 +4,11 @@ use super::application::RunningApplication;
 use super::watch::LOOK_EVERY;
 use crate::fault::ApplicationTargets;
 use crate::ledger::{AimedRequest, Ledger};
-use futures_util::future::join_all;
 use std::sync::Arc;
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use vaultquake_cluster::machine::poll_until;
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::{Aim, Application, ApplicationEvent, FaultKind, HeldKind, Step};
 
 /// A fault waits no longer for a renewal, however long the credential lives.

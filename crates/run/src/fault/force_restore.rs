@@ -3,7 +3,6 @@
 //! tokens of the run are gone. The heal sets them up again with the same tokens, so the load goes on.
 
 use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
-use futures_util::future::try_join_all;
 use std::fs::File;
 use std::path::Path;
 use std::sync::{Arc, OnceLock};
@@ -13,6 +12,7 @@ use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{Ability, Credentials, Signal, active_node};
 use vaultquake_cluster::bootstrap::{self, Quiet, make_root_token, unseal};
 use vaultquake_cluster::machine::ports::ReservedPort;
+use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_model::error::Context;
 use vaultquake_model::{Blueprint, Event, NodeId, RecoveryFailure};
 

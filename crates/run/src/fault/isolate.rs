@@ -6,9 +6,9 @@
 
 use super::network::Link;
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
-use futures_util::future::join_all;
 use std::time::Duration;
 use vaultquake_cluster::backend::{Ability, ClusterError, Hosts};
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::{Between, Cut, Event, Impairment, LinkFault, NodeId, Shape, Span, Step, Target};
 
 pub struct Isolate {

@@ -4,13 +4,13 @@
 
 use super::per_node::NodeFault;
 use super::{Applied, EVERY, FaultContext, FaultError, unless_refused};
-use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Ability, Credentials};
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::{Event, NodeId};
 
 pub struct Rekey;

@@ -5,12 +5,12 @@
 
 use super::FaultContext;
 use super::lose_nodes::leader_among;
-use futures_util::future::join_all;
 use serde_json::json;
 use std::time::Duration;
 use vaultquake_client::{Client, ClientError};
 use vaultquake_cluster::backend::{ClusterError, Node, Signal};
 use vaultquake_cluster::machine::poll_until;
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::error::Result;
 use vaultquake_model::{NodeId, bail};
 

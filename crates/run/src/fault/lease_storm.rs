@@ -15,6 +15,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use vaultquake_client::{Client, Response};
 use vaultquake_cluster::backend::{Ability, ClusterView};
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId, Span};
 
@@ -105,7 +106,7 @@ where
     for _ in 0..at_once.min(count) {
         let job = job.clone();
         let next = next.clone();
-        workers.spawn(async move {
+        spawn_in(&mut workers, async move {
             let mut done = Vec::new();
             loop {
                 let number = next.fetch_add(1, Ordering::Relaxed);
@@ -176,7 +177,7 @@ impl LeaseStorm {
             took.as_secs_f64()
         );
         let at_ms = journal.now_ms();
-        context.background.lock().unwrap().spawn(async move {
+        context.in_background(async move {
             if revoke {
                 revoke_prefix(&nodes, &storm, &journal, &fault).await;
             } else {

@@ -4,11 +4,11 @@
 
 use super::per_node::{NodeFault, PerNode};
 use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
-use futures_util::future::try_join_all;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Ability, DataDir, Node, Signal};
 use vaultquake_cluster::bootstrap::{Suffrage, join_as, joins_by_itself, unseal};
+use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_model::error::Result;
 use vaultquake_model::{NodeId, Role};
 

@@ -97,6 +97,7 @@ use vaultquake_cluster::backend::{
 };
 use vaultquake_cluster::bootstrap::{BootstrapError, unseal};
 use vaultquake_cluster::services::{Collector, Database, SealKms};
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{
     BalancerHandling, Credential, Disk, FaultKind, NodeId, ResourceFault, Role, Span, Step, Target,
@@ -401,6 +402,11 @@ pub const BACK_WITHIN: Duration = Duration::from_secs(60);
 const EVERY: Duration = Duration::from_millis(10);
 
 impl FaultContext {
+    /// Adds a watch to [`Self::background`].
+    pub(crate) fn in_background(&self, task: impl Future<Output = ()> + Send + 'static) {
+        spawn_in(&mut self.background.lock().unwrap(), task);
+    }
+
     /// Sends the signal to the node's process. The cluster reports the time and the evidence.
     async fn signal(&self, node: &NodeId, signal: Signal) -> Result<Applied, FaultError> {
         Ok(self.applied(self.cluster.signal(node, signal).await?))

@@ -3,13 +3,14 @@
 
 use super::link_evidence::{Observations, add, delay_ms, leaks, requested_impairment, shows, ways};
 use super::{Applied, FaultContext, FaultError, Injected, JointFault};
-use futures_util::future::join_all;
 use std::sync::Mutex;
 use std::time::Duration;
 use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 use vaultquake_cluster::backend::{Ability, Cluster, ClusterError, ClusterView, Links};
+use vaultquake_cluster::tasks::join_all;
+use vaultquake_cluster::tasks::spawn;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Between, Event, LinkFault, LinkMap, NodeId, ProbeWhen, Role};
@@ -149,7 +150,7 @@ fn flap_on(context: &FaultContext, id: &str, map: LinkMap, half: Duration, began
     let view = context.view.clone();
     let id = id.to_owned();
     let (stop, mut stopped) = oneshot::channel();
-    let task = tokio::spawn(async move {
+    let task = spawn(async move {
         let whole = LinkMap::default();
         for (turn, map) in (1u32..).zip([&whole, &map].into_iter().cycle()) {
             tokio::select! {

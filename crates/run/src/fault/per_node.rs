@@ -1,8 +1,8 @@
 //! Faults that are done to each node separately, to all of them at the same moment.
 
 use super::{Applied, FaultContext, FaultError, Injected, JointFault, NOTHING_TO_HEAL};
-use futures_util::future::join_all;
 use vaultquake_cluster::backend::Ability;
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::NodeId;
 
 /// A fault of a single node, independent of the other nodes.

@@ -2,7 +2,6 @@
 //! does.
 
 use super::{FaultContext, FaultError};
-use futures_util::future::join_all;
 use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -10,6 +9,7 @@ use tokio::time::{sleep, timeout};
 use vaultquake_client::{Client, ClientError, Endpoint};
 use vaultquake_cluster::backend::{Node, Signal};
 use vaultquake_cluster::hosts::{Relay, Supervised};
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::error::Result;
 use vaultquake_model::{Event, NodeId, PodCheck, PodProbe, Role, bail};
 

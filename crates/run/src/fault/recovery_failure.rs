@@ -2,9 +2,9 @@
 //! the journal records it with the server's last words.
 
 use super::{FaultContext, FaultError};
-use futures_util::future::join_all;
 use std::time::Duration;
 use vaultquake_cluster::backend::{ClusterError, Signal, UnexpectedExit};
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::{BackendKind, Event, FaultKind, NodeId, RecoveryFailure};
 
 /// Each look at a container costs processor time, which the nodes need.

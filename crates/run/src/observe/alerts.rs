@@ -8,6 +8,7 @@ use tokio::sync::oneshot;
 use tokio::task::JoinHandle;
 use vaultquake_cluster::backend::{ClusterView, Presence};
 use vaultquake_cluster::services::{ActiveAlert, Prometheus, PrometheusError, RulesSeen, SCRAPE_EVERY};
+use vaultquake_cluster::tasks::spawn;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{AlertForm, AlertState, Event, FileFailure, LoadedRule, RuleExtras, Selector};
 
@@ -65,7 +66,7 @@ impl AlertObserver {
     ) -> Self {
         journal.write(Event::AlertRules { scale, scrape_ms: SCRAPE_EVERY.as_ms(), rules: rules.clone() });
         let (stop, stopped) = oneshot::channel();
-        Self { stop, task: tokio::spawn(watch(prometheus, rules, sources, journal, stopped)) }
+        Self { stop, task: spawn(watch(prometheus, rules, sources, journal, stopped)) }
     }
 
     /// When this returns, the result of the last request is in the journal.

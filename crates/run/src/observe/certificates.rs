@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_client::{LoadClient, RawResponse};
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_load::{Certificates, PkiMount};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::Journal;
@@ -47,7 +48,7 @@ pub async fn note_certificates(
             journal.write(Event::RevocationList { node, der });
         }
     });
-    futures_util::future::join_all(lists).await;
+    join_all(lists).await;
 }
 
 /// The first list that contains all of `revoked`, or else the last list.

@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_client::LoadClient;
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_load::{Ciphertext, LoadEngine, TransitMount};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, NodeId};
@@ -35,7 +36,7 @@ pub async fn decrypt_everywhere(
         let asking = Asking { node: &node.id, client, mount, engine, token, journal };
         async move { asking.decrypt_all().await }
     });
-    futures_util::future::join_all(of_node).await;
+    join_all(of_node).await;
 }
 
 struct Asking<'a> {

@@ -64,6 +64,7 @@ use vaultquake_client::LoadClient;
 use vaultquake_cluster::backend::{Cluster, ClusterView, HealthSource, ParallelRuns, Presence};
 use vaultquake_cluster::bootstrap::NodeHealth;
 use vaultquake_cluster::services::Database;
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_load::DedicatedRuntime;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, Scenario};
@@ -107,7 +108,7 @@ impl Observers {
             tasks.spawn_on(after(not_there, index, view.clone(), health), asking.handle());
             clients.push(client()?.waiting_for_quotas());
         }
-        tasks.spawn(exits::watch(cluster.clone(), view.clone(), journal.clone()));
+        spawn_in(&mut tasks, exits::watch(cluster.clone(), view.clone(), journal.clone()));
         match (root_token, cluster.health_source()) {
             (None, _) => {}
             (Some(token), HealthSource::Autopilot) => {
@@ -123,9 +124,9 @@ impl Observers {
             }
         }
         if let Some(database) = database {
-            tasks.spawn(database_roles::watch(database, journal.clone()));
+            spawn_in(&mut tasks, database_roles::watch(database, journal.clone()));
         }
-        tasks.spawn(cpu::watch(cluster, siblings, journal.clone()));
+        spawn_in(&mut tasks, cpu::watch(cluster, siblings, journal.clone()));
         let control = control_probe::ControlProbe::start(journal.clone());
         Ok(Self { tasks, control, journal, _asking: asking })
     }
@@ -145,7 +146,7 @@ impl Observers {
             let client = LoadClient::taking_ended(&node.endpoint)?;
             let token = token.to_owned();
             let sampler = usage::Sampler { index, cluster, view, client, token, journal };
-            self.tasks.spawn(sampler.watch(usage::period(scenario)));
+            spawn_in(&mut self.tasks, sampler.watch(usage::period(scenario)));
         }
         Ok(self)
     }

@@ -10,7 +10,6 @@ mod pod;
 pub(crate) use pod::{KUBELET_NOTICES, Pod};
 
 use crate::haproxy::RuntimeApi;
-use futures_util::future::join_all;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 use tokio::sync::mpsc;
@@ -18,6 +17,8 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, sleep_until};
 use vaultquake_client::{Failure, LoadClient, request};
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::tasks::join_all;
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_input::client_path::{KubernetesService, ReadinessProbe};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
@@ -71,7 +72,7 @@ impl Pods {
         let first = pods.endpoints();
         pods.route_to(&first).await?;
         let running = pods.clone();
-        tasks.spawn(async move {
+        spawn_in(tasks, async move {
             let labels = join_all(running.members.iter().map(Member::follow_label));
             let probes = join_all(running.members.iter().map(|member| member.probe(&running.service)));
             tokio::join!(labels, probes, running.follow_endpoints(first, &journal));

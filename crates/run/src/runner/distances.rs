@@ -4,7 +4,6 @@
 //! the network, and with them balancers and applications. Loads from several sites get a proxy for each site
 //! instead, in front of the nodes.
 
-use futures_util::future::join_all;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,6 +11,7 @@ use vaultquake_client::{Endpoint, LoadClient};
 use vaultquake_cluster::backend::{Cluster, LinkNeeds, Links, Node};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
 use vaultquake_cluster::proxy::{Dialers, Front, Proxy};
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_load::LoadEngine;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;

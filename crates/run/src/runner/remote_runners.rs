@@ -1,11 +1,11 @@
 //! Starts the commands of the remote runners that an attach file names.
 
 use super::{BackendChoice, RunError};
-use futures_util::future::try_join_all;
 use std::fs::File;
 use std::process::Stdio;
 use std::sync::Arc;
 use tokio::process::{Child, Command};
+use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_load::{LoadEngine, LoadPlan, RemoteRunner};
 use vaultquake_model::record::RunFolder;
 

@@ -7,12 +7,12 @@
 use super::Progress;
 use crate::client_path::RunningPath;
 use crate::fault::{DamageChecks, FaultContext, for_run};
-use futures_util::future::try_join_all;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, Endpoint, wait_until};
 use vaultquake_cluster::backend::active_node;
 use vaultquake_cluster::bootstrap::wait_until_healthy;
+use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_model::BalancerHandling::{self, Cheapest, Drain, Ignore, Wait};
 use vaultquake_model::error::Result;
 use vaultquake_model::{FaultKind, ProcedureEvent, RestartTrial, Scenario, Span, Step, Target, bail};

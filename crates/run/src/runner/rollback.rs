@@ -8,7 +8,6 @@ use super::pre_upgrade_snapshot;
 use super::replicas::Replicas;
 use super::run_context::Run;
 use crate::fault::FaultContext;
-use futures_util::future::{join_all, try_join_all};
 use std::fs::{self, File};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -17,6 +16,7 @@ use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::bootstrap::restore::{first_end, restore, serve_again};
 use vaultquake_cluster::bootstrap::{Quiet, Suffrage, join_as, wait_for_redundancy};
 use vaultquake_cluster::server_log::{read_part, without_credentials};
+use vaultquake_cluster::tasks::{join_all, try_join_all};
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::{ProcedureEvent, Rollback, RollbackMethod, RollbackStep, UpgradeSide, bail};
 

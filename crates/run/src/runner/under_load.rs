@@ -29,6 +29,7 @@ use std::time::Duration;
 use vaultquake_client::{Client, LoadClient};
 use vaultquake_cluster::backend::{ClusterView, Credentials, Node};
 use vaultquake_cluster::services::Database;
+use vaultquake_cluster::tasks::spawn;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Event, FaultKind, InvariantId, Phase, ProbeWhen, Step, Versions};
@@ -95,10 +96,10 @@ impl Run<'_> {
         long_run.iter().for_each(|long_run| long_run.begin_load());
         let watching =
             watch_for_abort(scenario.clone(), cluster.clone(), engine.clone(), journal.clone(), stop.clone());
-        let guard = tokio::spawn(watching);
+        let guard = spawn(watching);
         let tenants = access.tenants.clone();
         let ttl = scenario.blueprint.approle.token_ttl.0;
-        let renewal = tokio::spawn(keep_alive(cluster.clone(), view.clone(), tenants, ttl, journal.clone()));
+        let renewal = spawn(keep_alive(cluster.clone(), view.clone(), tenants, ttl, journal.clone()));
         let acting = actions::acting(self, faults.clone(), plan.programs.clone());
 
         let phases = Box::pin(async {
@@ -191,7 +192,7 @@ impl Run<'_> {
             view.set_unseal_takes(request.scenario.unseal_takes().0);
             let view = view.clone();
             let stop = self.stop.clone();
-            tokio::spawn(async move {
+            spawn(async move {
                 stop.asked().await;
                 view.set_unseal_takes(Duration::ZERO);
             });

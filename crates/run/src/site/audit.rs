@@ -14,6 +14,7 @@ use std::sync::Arc;
 use vaultquake_cluster::backend::node_config::{audit_file, audit_stanza};
 use vaultquake_cluster::hosts::{Host, Relay, inside};
 use vaultquake_cluster::machine::socket_path;
+use vaultquake_cluster::tasks::spawn;
 use vaultquake_model::error::Result;
 use vaultquake_model::{AuditDevice, AuditKind, Disk, FileDifference, bail};
 
@@ -151,6 +152,6 @@ fn discard_syslog(host: &Arc<Host>) -> Result<()> {
     let socket = UnixDatagram::bind(socket_path(&folder, "log"))?;
     socket.set_nonblocking(true)?;
     let socket = tokio::net::UnixDatagram::from_std(socket)?;
-    tokio::spawn(async move { while socket.recv(&mut [0]).await.is_ok() {} });
+    spawn(async move { while socket.recv(&mut [0]).await.is_ok() {} });
     Ok(())
 }

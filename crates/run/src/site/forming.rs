@@ -4,7 +4,6 @@
 use super::nodes::{HostedNodes, scheme};
 use crate::log_errors::last_errors;
 use crate::snapshot_copy::Joins;
-use futures_util::future::try_join_all;
 use serde_json::json;
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -13,6 +12,8 @@ use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials};
 use vaultquake_cluster::bootstrap::{
     self, BootstrapError, Formed, Progress, QuickStart, Suffrage, describe_joins, unseal,
 };
+use vaultquake_cluster::tasks::join_all;
+use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{FileDifference, Seal, exit_reason};
 
@@ -201,7 +202,7 @@ impl Forming<'_> {
         let operator = clients[0].with_token(&access.root_token);
         // The leader hears from a follower once the follower has looked for it, which this request makes it
         // do.
-        futures_util::future::join_all(clients.iter().map(|client| client.get("sys/leader"))).await;
+        join_all(clients.iter().map(|client| client.get("sys/leader"))).await;
         let within = VOTERS_WITHIN + self.for_data;
         let are_listed = || async {
             let state = operator.get("sys/storage/raft/autopilot/state").await?;

@@ -2,6 +2,7 @@
 //! as disposable. It only reads.
 
 use crate::backend::Node;
+use crate::tasks::join_all;
 use reqwest::Method;
 use std::time::Duration;
 use vaultquake_client::Client;
@@ -29,7 +30,7 @@ pub async fn read_cluster_ids(nodes: &[Node]) -> Vec<(NodeId, Option<String>)> {
         let id = health.and_then(|body| body["cluster_id"].as_str().map(str::to_owned));
         (node.id.clone(), id.filter(|id| !id.is_empty()))
     });
-    futures_util::future::join_all(asked).await
+    join_all(asked).await
 }
 
 /// The body of `sys/health`, whatever the status of the response.

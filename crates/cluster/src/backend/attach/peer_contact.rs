@@ -7,7 +7,7 @@
 //!   takes longer, because even a healthy follower reports only every few seconds.
 
 use crate::backend::{ClusterError, Node};
-use futures_util::future::join_all;
+use crate::tasks::join_all;
 use serde_json::Value;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;

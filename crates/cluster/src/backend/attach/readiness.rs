@@ -3,6 +3,7 @@
 
 use super::disposable_check::health;
 use crate::backend::Node;
+use crate::tasks::join_all;
 use std::time::Duration;
 use vaultquake_client::{Client, TlsSettings, explain_unreachable_with};
 use vaultquake_model::AttachSource;
@@ -16,7 +17,7 @@ pub async fn unready(nodes: &[Node]) -> Vec<String> {
 
 pub async fn unready_of(source: AttachSource, nodes: &[Node]) -> Vec<String> {
     let each = nodes.iter().map(|node| why_unready(node, source));
-    futures_util::future::join_all(each).await.into_iter().flatten().collect()
+    join_all(each).await.into_iter().flatten().collect()
 }
 
 async fn why_unready(node: &Node, source: AttachSource) -> Option<String> {

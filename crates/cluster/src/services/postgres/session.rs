@@ -1,5 +1,6 @@
 //! A connection to the database, used by the operator who watches it, or to try credentials.
 
+use crate::tasks::spawn;
 use futures_util::future::BoxFuture;
 use std::time::Duration;
 use tokio::task::JoinHandle;
@@ -63,7 +64,7 @@ impl Drop for Session {
 pub(super) async fn connect(config: &Config) -> Result<(Client, JoinHandle<()>), tokio_postgres::Error> {
     let (client, connection) = config.connect(NoTls).await?;
     // The next request shows whether the connection has failed.
-    Ok((client, tokio::spawn(async move { drop(connection.await) })))
+    Ok((client, spawn(async move { drop(connection.await) })))
 }
 
 /// Logs in and runs a query, because only a working session can run one. The box keeps the driver out of the

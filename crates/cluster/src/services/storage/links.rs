@@ -4,7 +4,7 @@ use super::{Done, failed};
 use crate::backend::FaultEvidence;
 use crate::machine::ports::{self, ReservedPort};
 use crate::proxy::{Dialers, Front, Proxy};
-use futures_util::future::try_join_all;
+use crate::tasks::try_join_all;
 use std::net::SocketAddr;
 use vaultquake_model::{Impairment, LinkMap, NodeId, Party};
 

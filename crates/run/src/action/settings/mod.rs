@@ -12,7 +12,6 @@ mod uncovered;
 
 use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
 use catalogue::{Catalogue, Difference, Setting, State};
-use futures_util::future::join_all;
 use reqwest::Method;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -20,6 +19,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::machine::poll_until;
+use vaultquake_cluster::tasks::join_all;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Event, Role, SettingValues, SettingsRead, SettingsStep, WrongSetting, bail};
 

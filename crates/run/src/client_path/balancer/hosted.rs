@@ -11,7 +11,6 @@ use crate::client_path::setting::ClientEnvironment;
 use crate::haproxy::{Checks, RuntimeApi};
 use crate::redact::Redactor;
 use crate::site::{HostedNodes, first_label, is_address, provide};
-use futures_util::future::join_all;
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::PathBuf;
@@ -19,6 +18,8 @@ use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use vaultquake_cluster::backend::Node;
+use vaultquake_cluster::tasks::join_all;
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_configcheck::{EditedFile, STAND_IN_SECRET, replace_haproxy_secrets, replace_nginx_secrets};
 use vaultquake_input::client_path::users_file;
 use vaultquake_model::error::{Error, Result};
@@ -277,7 +278,7 @@ impl<'h> Hosting<'h> {
             let known = is_local(&name).then(|| self.nodes.front.clone()).or_else(|| network.find(&name));
             let host = known.map_or_else(|| network.add_host(&[&name]), Ok)?;
             let socket = host.bind_udp(SocketAddr::new(name.parse().unwrap_or(host.address), port))?;
-            tasks.spawn(dns::serve(tokio::net::UdpSocket::from_std(socket)?, records.clone()));
+            spawn_in(&mut tasks, dns::serve(tokio::net::UdpSocket::from_std(socket)?, records.clone()));
         }
         Ok(tasks)
     }

@@ -36,6 +36,7 @@ use vaultquake_client::{Client, ClientError, DefaultHeaders};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::hosts::{Host, Relay};
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_input::Hcl;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
@@ -172,7 +173,7 @@ impl Start<'_> {
         let restarts = client.setup.restart;
         let subject = Subject::Process { process, token_file, delivery, starter, restarts };
         let watch = Arc::new(Watch::new(&client.id, subject, self.secret_path(), nodes, setting));
-        watching.spawn(watch.clone().run());
+        spawn_in(watching, watch.clone().run());
         self.await_job(file, host, &watch, &counter).await?;
         Ok((hosted, watch, listener))
     }

@@ -26,6 +26,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::hosts::Host;
 use vaultquake_cluster::machine::ports::{self, ReservedPort};
+use vaultquake_cluster::tasks::spawn_in;
 use vaultquake_model::error::Result;
 
 const PROBE_EVERY: Duration = Duration::from_millis(500);
@@ -99,17 +100,17 @@ impl Recorder {
                 host: host.cloned(),
                 follows_node: index < setting.nodes.len(),
             };
-            tasks.spawn(port.serve(upstream)?);
+            spawn_in(&mut tasks, port.serve(upstream)?);
         }
         let token = setting.create_token(json!({ "policies": ["default"], "period": "1h" })).await?;
         let probe = Client::new(&route.endpoint)?.without_quota_wait().with_timeout(Some(PROBE_WITHIN));
-        tasks.spawn(probe_route(probe.with_token(&token), ledger.clone()));
+        spawn_in(&mut tasks, probe_route(probe.with_token(&token), ledger.clone()));
         Ok(Self { url, ledger, tasks, _ports: ports })
     }
 
     /// The task ends with the recorder.
     pub fn spawn(&mut self, task: impl Future<Output = ()> + Send + 'static) {
-        self.tasks.spawn(task);
+        spawn_in(&mut self.tasks, task);
     }
 }
 

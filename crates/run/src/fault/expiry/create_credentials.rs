@@ -141,7 +141,7 @@ impl Expire {
         match self.end() {
             EndRule::Uses(uses) => {
                 let acts = CredentialClient::new(context, id, &subject, question)?;
-                context.background.lock().unwrap().spawn(acts.use_up(uses, self.ttl.0));
+                context.in_background(acts.use_up(uses, self.ttl.0));
             }
             _ => self.watch(&mint, &subject, question)?,
         }
@@ -194,7 +194,7 @@ impl Expire {
             Credential::RenewedToken => self.ttl.0 * (RENEWED_TIMES + 1),
             _ => self.ttl.0 * RENEWED_TIMES,
         };
-        context.background.lock().unwrap().spawn(acts.renew(self.ttl.0, until));
+        context.in_background(acts.renew(self.ttl.0, until));
         Ok(())
     }
 

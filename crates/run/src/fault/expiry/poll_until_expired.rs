@@ -75,7 +75,7 @@ impl Watch<'_> {
             let at_least = self.at_least;
             let at_most = self.at_most;
             let overtime = self.overtime;
-            context.background.lock().unwrap().spawn(async move {
+            context.in_background(async move {
                 let _running = control.running.read().await;
                 let mut ticks = tokio::time::interval(every);
                 ticks.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Skip);

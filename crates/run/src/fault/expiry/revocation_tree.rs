@@ -82,7 +82,7 @@ impl Revoke {
         };
         let acts = CredentialClient::new(context, fault, &parent_name, revocation)?;
         let left = mint.operator.clone();
-        context.background.lock().unwrap().spawn(async move {
+        context.in_background(async move {
             tokio::time::sleep(REVOKE_AFTER).await;
             acts.revoke(index).await;
             control.awaits_revocation.store(false, Ordering::Relaxed);
@@ -104,7 +104,7 @@ impl Revoke {
         self.watch(context, fault, subject, ProbeRequest::lease(&lease_id, root), end, &control)?;
         let revocation = ProbeRequest::revocation("sys/leases/revoke", json!({ "lease_id": lease_id }), root);
         let acts = CredentialClient::new(context, fault, subject, revocation)?;
-        context.background.lock().unwrap().spawn(async move {
+        context.in_background(async move {
             tokio::time::sleep(REVOKE_AFTER).await;
             acts.revoke(index).await;
             control.awaits_revocation.store(false, Ordering::Relaxed);

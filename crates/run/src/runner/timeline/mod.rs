@@ -16,6 +16,7 @@ use tokio::task::JoinHandle;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Presence;
 use vaultquake_cluster::machine::poll_for;
+use vaultquake_cluster::tasks::spawn;
 use vaultquake_load::{FailoverProbe, LoadEngine};
 use vaultquake_model::error::Result;
 use vaultquake_model::{
@@ -96,7 +97,7 @@ impl Timeline {
                 delay = Duration::ZERO;
             }
             let timeline = self.clone();
-            running.push(tokio::spawn(async move {
+            running.push(spawn(async move {
                 if timeline.stop.wait(delay).await {
                     timeline.perform(occurrence).await;
                 }
