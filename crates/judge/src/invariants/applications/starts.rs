@@ -29,24 +29,39 @@ pub(super) fn startup_ms(life: &Life) -> f64 {
     works_from_ms(life, first).map_or(0.0, |t_ms| t_ms - first.start)
 }
 
-/// The error says what it has not done in this time.
-fn works_from_ms(life: &Life, ms: &Range<f64>) -> Result<f64, String> {
+/// The first step of a start that an application has not completed.
+enum MissingStep {
+    Response,
+    Read { mount: String },
+    HealthCheck,
+}
+
+impl MissingStep {
+    fn describe(&self) -> String {
+        match self {
+            Self::Response => "had not been served".to_owned(),
+            Self::Read { mount } => format!("had not read from {mount}/"),
+            Self::HealthCheck => "had not passed its health check".to_owned(),
+        }
+    }
+}
+
+/// The moment within `ms` at which the application had completed all steps of its first start.
+fn works_from_ms(life: &Life, ms: &Range<f64>) -> Result<f64, MissingStep> {
     let served = |ms: &Range<f64>| life.requests_in(ms).filter(|it| it.request.is_served());
-    let mut t_ms = served(ms).next().ok_or("been served")?.sent_ms;
+    let mut t_ms = served(ms).next().ok_or(MissingStep::Response)?.sent_ms;
     let first_ms = served(&life.processes[0].ms).next().map_or(0.0, |it| it.sent_ms);
     let is_read = |sent: &&Requests| sent.request.method == "GET" || life.maintains_any(sent.request);
     let reads = served(&(first_ms..first_ms + START_MS)).filter(is_read);
     for mount in reads.filter_map(|it| it.request.mount()).collect::<BTreeSet<_>>() {
-        t_ms = t_ms.max(
-            served(ms)
-                .find(|it| it.request.mount() == Some(mount))
-                .ok_or(format!("read from {mount}/"))?
-                .sent_ms,
-        );
+        let Some(read) = served(ms).find(|it| it.request.mount() == Some(mount)) else {
+            return Err(MissingStep::Read { mount: mount.to_owned() });
+        };
+        t_ms = t_ms.max(read.sent_ms);
     }
     if !life.health.is_empty() {
         let passed = life.health.iter().find(|(entry, passes)| *passes && ms.contains(&entry.t_ms));
-        t_ms = t_ms.max(passed.ok_or("passed its health check")?.0.t_ms);
+        t_ms = t_ms.max(passed.ok_or(MissingStep::HealthCheck)?.0.t_ms);
     }
     Ok(t_ms)
 }
@@ -70,7 +85,7 @@ fn judge(life: &Life, found: &mut Findings) {
         let has_ended = life.processes.last().is_some_and(|last| last.exit_of(ExitKind::Final).is_some());
         let is_late = life.chance_ms(start_ms..until_ms) > life.within_ms() + startup_ms(life) + interval_ms
             || has_ended && works.is_err();
-        let did = works.as_ref().map_or_else(|what| format!("had not {what}"), |_| "worked".into());
+        let did = works.as_ref().map_or_else(MissingStep::describe, |_| "worked".into());
         let what = format!(
             "was started{}, and {did} {} later",
             life.fault_phrase("during", start_ms),
