@@ -80,6 +80,10 @@ impl Latencies {
 
     /// `quantile` is in 0..=1. The result is 0 if nothing was recorded.
     pub fn quantile_us(&self, quantile: f64) -> u64 {
+        // The library would search all of its empty buckets.
+        if self.histogram.is_empty() {
+            return 0;
+        }
         self.histogram.value_at_quantile(quantile).min(self.max_us())
     }
 
