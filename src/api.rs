@@ -250,43 +250,44 @@ pub mod model {
     pub use crate::released::results::{InvariantRow, KnownFinding, PastRun, RunInfo, RunResult, Violation};
     pub use crate::released::scenario::{Scenario, ServerTuning, Step};
     pub use vaultquake_model::{
-        ACTIONS_ROW, AbortWhen, Aborted, Aborted as BrokenOff, Action, ActionEnded, ActionKind,
-        ActionKind as Deed, ActionRow, Actor, AlertForm, AlertRow, AlertRule, AlertState, AlertWatch,
-        AllowedTargets, AllowedTargets as Aims, AppRole, Arrivals, Assertion, Assertion as OwnExpectation,
-        AttachNode, AttachPostgres, AttachService, AttemptRow, AuditDevice, AuditFileRead, AuditKind,
-        AuditRead, Band, Between, Blueprint, Bound, Breakdown, Budget, ByteCount, ByteRate,
-        COPY_FACTS_VERSION, COPY_SHEET_VERSION, CaseOutcome, CaseResult, CaseStatus, CaseStatus as Standing,
-        Cause, CauseEffect, Certificate, Change, ChartData, ChartData as Picture, Comparison,
-        ComparisonDetails, ConfigurationChange, ConformanceResult, Connections, Control, CopyFacts,
-        CopyFinding, CopyLoad, CopyServer, CopyStage, CopyStep, Count, CountRow, CpuSeconds, Credential,
-        CredentialAction, CredentialAction as Act, Cut, CutList, DatabaseEngine, DatabaseRole, Defect,
-        DefectKind, DefectSearch, DelayMs, Deviation, Direction, Disk, EgressAttempt,
-        EgressAttempt as WorldAttempt, EndRule, Engine, Entry, ErrorCount, ErrorKind, Event, ExpectedAlert,
-        FailedRequests, FailedRequests as InVain, Failover, FailoverPhases, FaultKind, FaultRow,
-        FieldCondition, FigureComparison, FigureSpread, FigureTrend, FindingConditions,
+        ACTIONS_ROW, AbortWhen, Action, ActionEnded, ActionKind, ActionKind as Deed, ActionRow, Actor,
+        AlertForm, AlertRow, AlertRule, AlertState, AlertWatch, AllowedTargets, AllowedTargets as Aims,
+        AppRole, Arrivals, Assertion, Assertion as OwnExpectation, AttachNode, AttachPostgres, AttachService,
+        AuditDevice, AuditFileRead, AuditKind, AuditRead, Band, Between, Blueprint, Bound, Breakdown, Budget,
+        ByteCount, ByteRate, CaseOutcome, CaseResult, CaseStatus, CaseStatus as Standing, Certificate,
+        Change, ChartData, ChartData as Picture, Comparison, ComparisonDetails, ConfigurationChange,
+        ConformanceResult, Connections, Control, Count, CpuSeconds, Credential, CredentialAction,
+        CredentialAction as Act, Cut, CutList, DatabaseEngine, DatabaseRole, Defect, DefectKind,
+        DefectSearch, DelayMs, Deviation, Direction, Disk, EndRule, Engine, Entry, ErrorCount, ErrorKind,
+        Event, ExpectedAlert, FailedRequests, FailedRequests as InVain, Failover, FailoverPhases, FaultKind,
+        FaultRow, FieldCondition, FigureComparison, FigureSpread, FigureTrend, FindingConditions,
         FindingConditions as Circumstances, Group, Grudge, HandOver, HeaderText, HookName, INVARIANT_IDS,
-        INVENTORY_VERSION, Impairment, Inventory, IsolationProof, KeyShares, KnownCause, Kv,
-        LATENCY_OBJECTIVES, LackingField, Lane, LateAgreement, LatencySummary, LeftOut, LeftOutFor,
-        LevelFigure, LinkFault, LinkMap, LinkRow, Load, LoadRow, LoadedRule, LogGroup, LogLevel, LogRow,
-        LogsRead, Machine, Mount, MountSecrets, NetworkRow, NodeAnswer, NodeAnswered, NodeDifference,
-        NodeEnded, NodeId, NodeIds, NodeInfo, NodeRoleFilter, NodeRoleFilter as NodePart, NodeSelector,
-        NodeSelector as Whom, NotAsked, NotRead, NotTested, OBJECTIVE_IDS, Objective, ObjectiveRow,
+        INVENTORY_VERSION, Impairment, Inventory, KeyShares, Kv, LATENCY_OBJECTIVES, LackingField, Lane,
+        LateAgreement, LatencySummary, LeftOut, LeftOutFor, LevelFigure, LinkFault, LinkMap, LinkRow, Load,
+        LoadRow, LoadedRule, LogsRead, Machine, Mount, MountSecrets, NetworkRow, NodeAnswer, NodeAnswered,
+        NodeDifference, NodeEnded, NodeId, NodeIds, NodeInfo, NodeRoleFilter, NodeRoleFilter as NodePart,
+        NodeSelector, NodeSelector as Whom, NotAsked, NotRead, OBJECTIVE_IDS, Objective, ObjectiveRow,
         Operation, Outage, Outcome, PRODUCTS, Party, PercentileCurve, Phase, PhaseRow, Pki, PlaceKind,
         PlaintextHit, PlaintextSearch, Policy, Probe, ProbeRow, ProbeWhen, Program, QuantityError, Quorum,
         RampStage, RandomFaults, Rate, RatePlan, Recovery, RecoveryFailure, RecoveryFailure as NotBack,
         Rehearsal, Replaced, Requester, Requester as Asker, Requirement, Resource, Resource as Thing,
         ResourceFault, ResourceFault as Strain, ResourceKind, ResourceKind as ThingKind, RestRow,
-        RestoreInto, RevocationList, Role, RollbackResult, RollbackResult as WayBack, Route, RunComparison,
-        SUCCESSES_MIN, Sample, ScenarioComparison, ScenarioSpread, ScenarioTrend, Seal, SealKind,
-        SearchedPlace, Second, SecretDigest, SecretsRow, Seen, SeenField, Series, Server, ServerConformance,
-        ServerDefect, Servers, ServiceLevel, SettingsAnswer, SettingsChange, SettingsRead, SettingsStep,
-        Shape, Share, ShortList, SnapshotFacts, SnapshotFirst, Span, SpanRange, StageLogs, StaleReads, Suite,
-        SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, Target, ThingRow, ThingState, Tls,
-        TrendPoint, Unaudited, Unit, Unread, UpgradePair, UpgradeReport, UpgradeReport as CopySheet,
-        UpgradeSide, UpgradeSide as Edition, UpgradeStep, ValueCondition, Verb, Verdict, Versions,
-        WayBackRow, When, WorkingExpression, Workload, Writer, WrongSetting, defects, exit_reason,
-        exit_reason as gist, log_tail, log_tail as last_words, metrics_of, needs_the_whole_machine,
-        scaled_expression,
+        RestoreInto, RevocationList, Role, Route, RunComparison, SUCCESSES_MIN, Sample, ScenarioComparison,
+        ScenarioSpread, ScenarioTrend, Seal, SealKind, SearchedPlace, Second, SecretDigest, SeenField,
+        Series, Server, ServerConformance, ServerDefect, Servers, ServiceLevel, SettingsAnswer, SettingsRead,
+        SettingsStep, Shape, Share, ShortList, SnapshotFirst, Span, SpanRange, StaleReads, Suite,
+        SuiteBackend, SuiteEnd, SuiteItem, SuiteReport, SuiteRun, Target, ThingState, Tls, TrendPoint,
+        Unaudited, Unit, Unread, UpgradePair, UpgradeSide, UpgradeSide as Edition, UpgradeStep,
+        ValueCondition, Verb, Verdict, Versions, When, WorkingExpression, Workload, Writer, WrongSetting,
+        defects, exit_reason, exit_reason as gist, log_tail, log_tail as last_words, metrics_of,
+        needs_the_whole_machine, scaled_expression,
+    };
+    pub use vaultquake_rehearsal_model::{
+        Aborted, Aborted as BrokenOff, AttemptRow, COPY_FACTS_VERSION, COPY_SHEET_VERSION, Cause,
+        CauseEffect, CopyFacts, CopyFinding, CopyLoad, CopyServer, CopyStage, CopyStep, CountRow,
+        EgressAttempt, EgressAttempt as WorldAttempt, IsolationProof, KnownCause, LogGroup, LogLevel, LogRow,
+        NotTested, RollbackResult, RollbackResult as WayBack, SecretsRow, Seen, SettingsChange,
+        SnapshotFacts, StageLogs, ThingRow, UpgradeReport, UpgradeReport as CopySheet, WayBackRow,
     };
 }
 
@@ -325,9 +326,8 @@ pub mod record {
 
 pub mod report {
     pub use crate::released::results::{html, index, junit, markdown, said, terminal, terminal_many};
-    pub use vaultquake_report::{
-        comparison, copy_html, copy_markdown, copy_terminal, spreads, suite_markdown, suite_terminal, trends,
-    };
+    pub use vaultquake_rehearsal::report::{copy_html, copy_markdown, copy_terminal};
+    pub use vaultquake_report::{comparison, spreads, suite_markdown, suite_terminal, trends};
 
     pub mod conformance {
         pub use vaultquake_report::conformance::{html, junit, markdown, terminal};

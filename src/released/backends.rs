@@ -13,14 +13,12 @@ use vaultquake_client::certificates::Validity;
 use vaultquake_cluster::backend::*;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::machine::MountedDisk;
-use vaultquake_cluster::sandbox::{CopySeal, KmsOpen};
 use vaultquake_docker::backend as docker;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{
-    AttachSource, Cause, CopyFacts, CopyStage, Disk, HookName, Inventory, KmsOpening, NodeId, ResourceFault,
-    UpgradeSide,
-};
+use vaultquake_model::{AttachSource, Disk, HookName, Inventory, NodeId, ResourceFault, UpgradeSide};
 use vaultquake_rehearsal::copy::{self, CopyPlan, ReadSoFar};
+use vaultquake_rehearsal::kms::{CopySeal, KmsOpen};
+use vaultquake_rehearsal_model::{Cause, CopyFacts, CopyStage, KmsOpening};
 
 type Done<T = FaultEvidence> = Result<T, ClusterError>;
 

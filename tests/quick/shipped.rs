@@ -101,7 +101,7 @@ fn a_misspelt_name_gets_a_suggestion() {
 #[test]
 fn a_copy_runs_on_the_blueprint_of_a_cluster() {
     let empty = tempfile::tempdir().unwrap();
-    let mut inventory = vaultquake_model::testing::moved_copy().before.unwrap();
+    let mut inventory = vaultquake_rehearsal_model::testing::moved_copy().before.unwrap();
     inventory.things.clear();
     fs::write(empty.path().join("my #1.yaml"), vaultquake_scenario::write_blueprint(&inventory)).unwrap();
     let elsewhere = empty.path().join("c").display().to_string();

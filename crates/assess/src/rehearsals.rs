@@ -9,8 +9,9 @@ use std::time::Duration;
 use vaultquake_cluster::machine::own_program;
 use vaultquake_driver::options::AssessOptions;
 use vaultquake_intake::Deployment;
+use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{Calendar, RESTORE_HTML, RESTORE_JSON, RestoreReport, bail};
+use vaultquake_rehearsal_model::{Calendar, RESTORE_HTML, RESTORE_JSON, RestoreReport};
 
 /// The least that a rehearsal takes.
 const LENGTH: Duration = Duration::from_secs(40);

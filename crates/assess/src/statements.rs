@@ -7,7 +7,8 @@ use crate::rehearsals::Rehearsed;
 use crate::words::{about, capitalised, duration};
 use std::path::PathBuf;
 use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring};
-use vaultquake_model::{Calendar, RestoreReport, Span, Verdict, counted};
+use vaultquake_model::{Span, Verdict, counted};
+use vaultquake_rehearsal_model::{Calendar, RestoreReport};
 use vaultquake_traffic::Rates;
 
 /// What ends within the month of the forecast is a risk.

@@ -6,8 +6,9 @@ use crate::words::{duration, listed};
 use vaultquake_cluster::services::OpeningAttempt;
 use vaultquake_intake::Safeguard::{self, *};
 use vaultquake_intake::{Backup, Code, Event, Facts, SHAMIR};
+use vaultquake_model::Verdict;
 use vaultquake_model::error::Result;
-use vaultquake_model::{RestoreReport, Verdict};
+use vaultquake_rehearsal_model::RestoreReport;
 
 const OF_BACKUP: [Safeguard; 4] = [BackupOffNodes, BackupOpens, BackupWatched, KeyOffNodes];
 /// With one of these findings, a backup that exists today may be gone when it is needed.

@@ -8,7 +8,7 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use vaultquake_model::platform::Platform;
+use vaultquake_rehearsal_model::platform::Platform;
 
 #[derive(Clone)]
 pub struct Deployed {

@@ -9,8 +9,9 @@ use schemars::JsonSchema;
 use serde::Serialize;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
-use vaultquake_model::platform::Platform;
-use vaultquake_model::{FileDifference, ServerConfig, Span, UpgradeMethod};
+use vaultquake_model::{FileDifference, ServerConfig, Span};
+use vaultquake_rehearsal_model::UpgradeMethod;
+use vaultquake_rehearsal_model::platform::Platform;
 
 #[derive(Clone)]
 pub struct Deployment {

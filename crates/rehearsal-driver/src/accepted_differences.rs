@@ -2,7 +2,8 @@
 
 use serde_json::json;
 use std::collections::BTreeSet;
-use vaultquake_model::{Accepted, Calendar, RehearsalReport, Verdict};
+use vaultquake_model::{Accepted, Verdict};
+use vaultquake_rehearsal_model::{Calendar, RehearsalReport};
 
 pub const ACCEPT: &str = "to-accept.yaml";
 /// Keeps the proposal below the size of a file that can be read.

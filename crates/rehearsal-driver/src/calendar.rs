@@ -10,8 +10,8 @@ use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::runtime::{runtime, until_stopped};
 use vaultquake_model::error::Result;
 use vaultquake_rehearsal::calendar::{judge_calendar, look_ahead};
+use vaultquake_rehearsal::report;
 use vaultquake_rehearsal::sandbox::{LookAhead, Sandbox};
-use vaultquake_report as report;
 use vaultquake_run::runner::Stop;
 
 const HTML: &str = "calendar.html";

@@ -13,11 +13,12 @@ use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::load_scenarios::LoadedScenario;
 use vaultquake_driver::options::{Days, RehearsalMode, RehearseOptions, SnapshotOptions, command_line};
-use vaultquake_model::{Acceptance, AcceptedEnding, PlannedCluster};
+use vaultquake_model::{Acceptance, AcceptedEnding};
 use vaultquake_rehearsal::calendar::listener_files;
 use vaultquake_rehearsal::old_store::OldStore;
 use vaultquake_rehearsal::preflight::{self, SAVE};
 use vaultquake_rehearsal::sandbox::{Installed, LookAhead, Rehearsal, RunPlan, Task};
+use vaultquake_rehearsal_model::PlannedCluster;
 use vaultquake_scenario::describe_config;
 use vaultquake_twin::{Sources, Twin, TwinFlags};
 

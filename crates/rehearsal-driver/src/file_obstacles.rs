@@ -9,8 +9,8 @@ use vaultquake_intake::{
 };
 use vaultquake_model::Verdict::{Fail, Inconclusive};
 use vaultquake_model::error::Result;
-use vaultquake_model::platform::{Platform, VersionLines};
 use vaultquake_model::{Product, Server, counted};
+use vaultquake_rehearsal_model::platform::{Platform, VersionLines};
 use vaultquake_twin::Sources;
 
 #[derive(Default)]

@@ -2,7 +2,8 @@
 
 use vaultquake_intake::running::{Member, Record};
 use vaultquake_model::Verdict::{self, Fail, Inconclusive};
-use vaultquake_model::{CopyFinding, Server, ServerConfig, Version, shell_quote};
+use vaultquake_model::{Server, ServerConfig, Version, shell_quote};
+use vaultquake_rehearsal_model::CopyFinding;
 
 /// A node that has fallen behind gets a second copy of its store, and the way back needs another.
 const DISK_PERCENT_MAX: f64 = 85.0;

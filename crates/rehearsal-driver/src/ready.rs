@@ -19,13 +19,13 @@ use vaultquake_intake::running::{Member, Record};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{
-    Acceptance, PlannedCluster, PlannedNode, Provenance, RehearsalReport, ResourceKind, Seen, UpgradeMethod,
-    UpgradePlan, UpgradeReport, bail, enterprise_edition,
-};
+use vaultquake_model::{Acceptance, PlannedNode, Provenance, ResourceKind, bail, enterprise_edition};
 use vaultquake_rehearsal::plan::{looks_nodes_up, write_instructions};
+use vaultquake_rehearsal::report;
 use vaultquake_rehearsal::verdict::forget_record;
-use vaultquake_report as report;
+use vaultquake_rehearsal_model::{
+    PlannedCluster, RehearsalReport, Seen, UpgradeMethod, UpgradePlan, UpgradeReport,
+};
 use vaultquake_report::document::{self, ParagraphKind::Normal, banner, group, list};
 
 const AGAIN: &str = "Rehearse again with a new record and a new snapshot.";
@@ -358,7 +358,7 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::platform::Platform;
+    use vaultquake_rehearsal_model::platform::Platform;
 
     #[test]
     fn the_leader_must_be_known_unless_the_steps_have_placeholders() {
@@ -370,7 +370,8 @@ mod tests {
             servers: Value::Null,
             mount_tables: Default::default(),
         };
-        let sheet = vaultquake_rehearsal::verdict::judge(&vaultquake_model::testing::copy_facts(), false);
+        let sheet =
+            vaultquake_rehearsal::verdict::judge(&vaultquake_rehearsal_model::testing::copy_facts(), false);
         let named = |hosts: [&str; 2]| {
             let node = |host: &str| PlannedNode {
                 address: format!("https://{host}:8200"),
@@ -433,7 +434,8 @@ mod tests {
 
     #[test]
     fn only_what_has_changed_since_the_rehearsal_differs() {
-        let sheet = vaultquake_rehearsal::verdict::judge(&vaultquake_model::testing::copy_facts(), false);
+        let sheet =
+            vaultquake_rehearsal::verdict::judge(&vaultquake_rehearsal_model::testing::copy_facts(), false);
         let mut record = Record::parse("sound.yaml".as_ref(), Record::EXAMPLE).unwrap();
         record.version = Some(sheet.from.version.clone());
         record.seal = Some("transit".into());

@@ -13,12 +13,13 @@ use vaultquake_driver::runtime::{runtime, until_stopped};
 use vaultquake_driver::writable_folders::check_out;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{PlannedCluster, Provenance, RESTORE_HTML, RESTORE_JSON, Span, Verdict};
+use vaultquake_model::{Provenance, Span, Verdict};
 use vaultquake_rehearsal::backups::{Backups, LoggedWrites};
 use vaultquake_rehearsal::preflight;
+use vaultquake_rehearsal::report;
 use vaultquake_rehearsal::restore_drill::{DrillFacts, RUNBOOK, judge_restore, restore_drill, runbook};
 use vaultquake_rehearsal::sandbox::{Installed, RestoreDrill, Sandbox};
-use vaultquake_report as report;
+use vaultquake_rehearsal_model::{PlannedCluster, RESTORE_HTML, RESTORE_JSON};
 use vaultquake_run::runner::Stop;
 
 /// In the name of the run folder.

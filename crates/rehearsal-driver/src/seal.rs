@@ -3,12 +3,12 @@
 
 use std::ffi::OsString;
 use std::path::Path;
-use vaultquake_cluster::sandbox::{KmsRelay, LocalKms, OperatorSeal};
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::SnapshotOptions;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
+use vaultquake_rehearsal::kms::{KmsRelay, LocalKms, OperatorSeal};
 use vaultquake_rehearsal::wrapped_keys::{Rewrapped, WrappedKeys};
 
 /// The seal of a cluster that unseals itself.

@@ -12,12 +12,12 @@ use vaultquake_driver::frontend::{outln, wants_colour};
 use vaultquake_driver::options::RehearseOptions;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::runtime::{runtime, until_stopped};
-use vaultquake_model::MIGRATION_JSON;
 use vaultquake_model::error::Result;
 use vaultquake_rehearsal::old_store::{OldStore, StoreKind};
+use vaultquake_rehearsal::report;
 use vaultquake_rehearsal::sandbox::{RunPlan, Sandbox, StorageMigration, Task};
 use vaultquake_rehearsal::storage_migration::rehearse_migration;
-use vaultquake_report as report;
+use vaultquake_rehearsal_model::MIGRATION_JSON;
 use vaultquake_run::runner::Stop;
 
 const HTML: &str = "migration.html";

@@ -15,13 +15,14 @@ use vaultquake_driver::runtime::{PendingRun, runtime, until_stopped};
 use vaultquake_driver::write_reports::{REHEARSAL_JSON, judge_and_report};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Cause, CopyFacts, RehearsalFacts, RehearsalReport, Scenario, Verdict};
+use vaultquake_model::{Scenario, Verdict};
 use vaultquake_rehearsal::facts::{self, UpgradeRun};
 use vaultquake_rehearsal::plan::write_instructions;
+use vaultquake_rehearsal::report;
 use vaultquake_rehearsal::sandbox::{Rehearsal, Sandbox};
 use vaultquake_rehearsal::sides::{self, Comparison};
 use vaultquake_rehearsal::verdict::judge_rehearsal;
-use vaultquake_report as report;
+use vaultquake_rehearsal_model::{Cause, CopyFacts, RehearsalFacts, RehearsalReport};
 use vaultquake_run::runner::{Progress, RunRequest, Stop, StopReason};
 
 const HTML: &str = "copy.html";

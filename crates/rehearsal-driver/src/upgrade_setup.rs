@@ -17,11 +17,12 @@ use vaultquake_intake::Deployment;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    AbortWhen, InvariantId, NodeHost, ObjectiveId, PlannedCluster, Rate, RatePlan, Rollout, Scenario,
-    ServerConfig, Span, SuiteBackend, UpgradeMethod, Workload, bail, enterprise_edition,
+    AbortWhen, InvariantId, NodeHost, ObjectiveId, Rate, RatePlan, Rollout, Scenario, ServerConfig, Span,
+    SuiteBackend, Workload, bail, enterprise_edition,
 };
 use vaultquake_rehearsal::sandbox::{Installed, Rehearsal, RunPlan};
 use vaultquake_rehearsal::{plan, preflight};
+use vaultquake_rehearsal_model::{PlannedCluster, UpgradeMethod};
 use vaultquake_scenario::{describe_config, find_named, fit_config_to_copy};
 use vaultquake_twin::{Sources, Twin, TwinFlags};
 

@@ -11,11 +11,14 @@ use std::time::{Duration, Instant};
 use vaultquake_cluster::server_log::read_part;
 use vaultquake_model::record::{RunFolder, RunSource, SavedRun};
 use vaultquake_model::{
-    Aborted, Cause, CheckOutcome, ConfigChange, CopyFacts, CopyLoad, CopyStage, CopyStep, Deployment, Event,
-    InvariantId, NodeId, RehearsalFacts, Role, RunResult, ServerConfig, ServerDefect, SnapshotFacts,
-    StageLogs, UpgradePlan, UpgradeStep, Verdict, exit_reason,
+    CheckOutcome, ConfigChange, Deployment, Event, InvariantId, NodeId, Role, RunResult, ServerConfig,
+    ServerDefect, UpgradeStep, Verdict, exit_reason,
 };
 use vaultquake_policy::{Observation, SafetyViolation, decide, safety_violations};
+use vaultquake_rehearsal_model::{
+    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, RehearsalFacts, SnapshotFacts, StageLogs,
+    UpgradePlan,
+};
 
 /// The judged run that has upgraded the copy under load.
 pub struct UpgradeRun {

@@ -12,10 +12,10 @@ use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{Cluster, Credentials, DataDir};
 use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress};
 use vaultquake_cluster::launch::{self, StartOptions};
-use vaultquake_cluster::sandbox::KmsOpen;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Blueprint, Cause, CopyStage, Inventory, Scenario, SealKind, Server, ServerTuning};
+use vaultquake_model::{Blueprint, Inventory, Scenario, SealKind, Server, ServerTuning};
+use vaultquake_rehearsal_model::{Cause, CopyStage};
 use vaultquake_run::runner::RunError;
 use vaultquake_run::snapshot_copy::{AuditLogs, Joining, Playlist, SeedNode, SnapshotCopy};
 
@@ -97,8 +97,8 @@ impl SnapshotCopy for CopiedCluster {
         Self::audit_devices(self)
     }
 
-    fn kms_open(&self) -> KmsOpen {
-        Self::kms_open(self)
+    fn kms_open(&self) -> Box<dyn Send + Sync> {
+        Box::new(Self::kms_open(self))
     }
 
     async fn kms_fails(&self) -> String {

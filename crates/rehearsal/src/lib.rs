@@ -5,7 +5,7 @@
 //! three steps.
 //!
 //! 1. [`vaultquake_cluster::snapshot`] reads the file, and [`preflight`] refuses what cannot work.
-//! 2. [`sandbox`] takes the job to a process without a network.
+//! 2. [`sandbox`] takes the job to a process without a network. Only [`kms`] can lead out of it.
 //! 3. [`copy`] restores the snapshot there, and [`inventory`] reads what the copy holds.
 //! 4. [`sides`] starts one node as the cluster is and one as it will be, and [`replay`] sends the requests of
 //!    its clients to both. The result is a [`sides::Comparison`].
@@ -13,7 +13,7 @@
 //!    inventory and the way back. [`in_a_run`] has what the run needs of the copy.
 //! 6. [`facts`] puts the results of these steps together.
 //! 7. [`verdict`] turns the facts into the sheet, and [`plan`] writes down the steps that ran. They touch
-//!    nothing live.
+//!    nothing live, and neither does [`report`], which renders both.
 //! 8. [`vaultquake_cluster::sandbox::leftovers`] removes the copy.
 //!
 //! For `--ahead`, [`calendar`] takes the place of steps 4 to 7. For `--restore`, [`backups`] chooses the
@@ -27,6 +27,8 @@
 pub mod old_store;
 
 pub mod preflight;
+
+pub mod kms;
 
 pub mod wrapped_keys;
 
@@ -55,5 +57,7 @@ pub mod calendar;
 pub mod restore_drill;
 
 pub mod storage_migration;
+
+pub mod report;
 
 mod json;

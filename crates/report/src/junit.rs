@@ -71,7 +71,7 @@ pub fn junit_of_checks(name: &str, checks: &[Check]) -> String {
     junit_of_cases(name, checks.iter().map(of))
 }
 
-pub(super) fn junit_of_cases(name: &str, cases: impl IntoIterator<Item = TestCase>) -> String {
+pub fn junit_of_cases(name: &str, cases: impl IntoIterator<Item = TestCase>) -> String {
     let mut suite = TestSuite::new(name);
     suite.add_test_cases(cases);
     let mut report = Report::new("vaultquake");
@@ -119,14 +119,7 @@ fn verdict_case(result: &RunResult, name: &str) -> TestCase {
     case
 }
 
-pub(super) fn case(
-    class: &str,
-    id: &str,
-    gating: bool,
-    verdict: Verdict,
-    text: &str,
-    detail: &str,
-) -> TestCase {
+pub fn case(class: &str, id: &str, gating: bool, verdict: Verdict, text: &str, detail: &str) -> TestCase {
     let status = match verdict {
         Verdict::Pass => TestCaseStatus::success(),
         _ if !gating => {

@@ -12,7 +12,6 @@ use vaultquake_cluster::backend::process::ProcessCluster;
 use vaultquake_cluster::backend::{Cluster, Credentials, DataDir};
 use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress};
 use vaultquake_cluster::launch::StartOptions;
-use vaultquake_cluster::sandbox::KmsOpen;
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Blueprint, NodeId, Scenario, Server, ServerTuning, TrafficShare, Workload};
@@ -73,7 +72,8 @@ pub trait SnapshotCopy: Send + Sync {
     fn audit_devices(&self) -> Option<&Value>;
 
     /// Lets nodes reach the KMS, if there is one, as long as the result lives.
-    fn kms_open(&self) -> KmsOpen;
+    #[must_use]
+    fn kms_open(&self) -> Box<dyn Send + Sync>;
 
     /// Resolves with the cause when the KMS keeps failing. Without a KMS it never resolves.
     async fn kms_fails(&self) -> String;

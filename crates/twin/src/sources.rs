@@ -7,8 +7,9 @@ use vaultquake_driver::options::{CopyOptions, LikeOptions};
 use vaultquake_intake::running::Record;
 use vaultquake_intake::{Configuration, Deployment, Located, survey_with};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::platform::Platform;
-use vaultquake_model::{Blueprint, PlannedNode, Scenario, ServerConfig, UpgradeMethod, bail};
+use vaultquake_model::{Blueprint, PlannedNode, Scenario, ServerConfig, bail};
+use vaultquake_rehearsal_model::UpgradeMethod;
+use vaultquake_rehearsal_model::platform::Platform;
 use vaultquake_run::site::planned_nodes;
 use vaultquake_scenario::{FileKind, load_blueprint, read_config};
 

@@ -4,9 +4,9 @@ use super::Sources;
 use super::files::{choose, refusal};
 use vaultquake_configcheck::Release;
 use vaultquake_intake::{Deployment, Edit, edits_of_version, survey_upgraded, survey_with};
-use vaultquake_model::UpgradeMethod;
 use vaultquake_model::error::Result;
-use vaultquake_model::platform::{Platform, StatefulSet, VersionLines};
+use vaultquake_rehearsal_model::UpgradeMethod;
+use vaultquake_rehearsal_model::platform::{Platform, StatefulSet, VersionLines};
 
 impl Sources {
     pub fn deployment(&self) -> Option<&Deployment> {

@@ -8,7 +8,6 @@ use std::path::{Path, PathBuf};
 use vaultquake_cli::args::{Command, ValidateArgs};
 use vaultquake_client::describe_pem;
 use vaultquake_cluster::backend::attach::tls_of;
-use vaultquake_cluster::sandbox::OperatorSeal;
 use vaultquake_cluster::snapshot::look_into;
 use vaultquake_conformance::Divergences;
 use vaultquake_driver::accept_file::AcceptFile;
@@ -26,6 +25,7 @@ use vaultquake_intake::running::Record;
 use vaultquake_intake::{describe_objectives, is_promises_file, read_promises};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{AttachFile, TLS_NOT_VERIFIED};
+use vaultquake_rehearsal::kms::OperatorSeal;
 use vaultquake_scenario::plan::Detail;
 use vaultquake_scenario::{self as scenario, FileKind};
 

@@ -19,7 +19,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
-use vaultquake_model::RehearsalReport;
+use vaultquake_rehearsal_model::RehearsalReport;
 
 pub fn run_all(group: &mut Group) {
     let trial = |platform: &'static str| {

@@ -15,7 +15,8 @@ use tokio::runtime::Runtime;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::machine::Sha256;
-use vaultquake_model::{RESTORE_JSON, RestoreReport, Verdict};
+use vaultquake_model::Verdict;
+use vaultquake_rehearsal_model::{RESTORE_JSON, RestoreReport};
 
 pub const TESTS: &[(&str, fn())] = &[
     ("restore_drill::names_what_is_damaged", names_what_is_damaged),

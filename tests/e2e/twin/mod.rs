@@ -15,7 +15,8 @@ use std::fs;
 use std::time::Duration;
 use team::Team;
 use vaultquake_client::{Client, Endpoint, TlsMaterial};
-use vaultquake_model::{BalancerHandling, Provenance, UpgradePlan, Verdict};
+use vaultquake_model::{BalancerHandling, Provenance, Verdict};
+use vaultquake_rehearsal_model::UpgradePlan;
 
 const QUICK_CHECKS: &str = "inter 500ms fall 2 rise 1";
 

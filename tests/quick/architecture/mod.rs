@@ -11,8 +11,17 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Crates and modules that only work on saved data, and the modules in them that read it.
-const PURE: [&str; 7] =
-    ["policy", "judge", "rehearsal::verdict", "report", "model", "configcheck", "kubecheck"];
+const PURE: [&str; 9] = [
+    "policy",
+    "judge",
+    "rehearsal::verdict",
+    "rehearsal::report",
+    "rehearsal-model",
+    "report",
+    "model",
+    "configcheck",
+    "kubecheck",
+];
 const READERS: [&str; 2] = ["model::record", "model::secret_scan"];
 const LIVE: [&str; 7] =
     ["std::net", "std::process", "std::thread", "std::fs", "Instant", "SystemTime", "Timestamp::now"];
@@ -147,7 +156,8 @@ fn the_verdict_of_a_rehearsal_uses_only_the_model_and_the_policy() {
     let verdict: Vec<_> = code().into_iter().filter(|source| source.is_in("rehearsal::verdict")).collect();
     assert!(!verdict.is_empty());
     for Source { path, code, .. } in verdict {
-        let code = code.replace("vaultquake_model", "").replace("vaultquake_policy", "");
+        let code = code.replace("vaultquake_model", "").replace("vaultquake_rehearsal_model", "");
+        let code = code.replace("vaultquake_policy", "");
         let parent = if path.ends_with("mod.rs") { "super::" } else { "super::super" };
         for live in ["vaultquake_", "crate::", parent, "tokio", "reqwest", "rustix", "tempfile"] {
             assert!(!code.contains(live), "{}: uses {live}", path.display());

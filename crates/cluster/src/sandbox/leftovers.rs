@@ -3,10 +3,12 @@
 //! The list is written before anything of it exists. So it is also removed after a rehearsal that was killed,
 //! by `vaultquake clean`.
 
-use crate::sandbox::KMS_SOCKET;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 use vaultquake_model::record::{RecordError, RunFolder};
+
+/// The name of the socket of the relay to a KMS, in a folder that only its owner can enter.
+pub const KMS_SOCKET: &str = "kms.sock";
 
 /// In the private folder. Says that everything below is of a copied cluster.
 const MARK: &str = "copy-of-a-cluster";

@@ -14,15 +14,13 @@
 //! * **No route is better than a firewall.** Requests fail at once and do not hang. The kernel is queried for
 //!   its network interfaces before each start of a server ([`sealed_off`]), and anything but `lo` is an
 //!   error.
-//! * **One optional exception:** a relay to the KMS that unseals the copy ([`KmsRelay`]).
+//! * **One optional exception:** a relay to the KMS that unseals the copy (`rehearsal::kms`).
 //! * **Ordinary users** get the right to do this from a user namespace, if the kernel allows one.
 
 mod core_dumps;
 mod error;
 mod interfaces;
-mod kms_tunnel;
 pub mod leftovers;
-mod local_kms;
 pub(crate) mod loopback;
 mod no_network;
 mod rootfs;
@@ -32,8 +30,6 @@ mod unshare;
 pub use core_dumps::keep_no_dumps;
 pub use error::SandboxError;
 pub use interfaces::sealed_off;
-pub use kms_tunnel::{CopySeal, KMS_SOCKET, KmsFailure, KmsOpen, KmsRelay, OperatorSeal, SealPlan};
-pub use local_kms::{LocalKms, open_envelope};
 pub use no_network::ConnectionAttempts;
 pub(crate) use no_network::without_network;
 pub use rootfs::{SandboxSpec, set_up_rootfs, set_up_rootfs_with};

@@ -45,7 +45,7 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
         location: crate::SourceLocation { file: "vault.hcl".into(), line: 1 },
         is_example: false,
         is_on_kubernetes: false,
-        platform: vaultquake_model::platform::Platform::Machines { unit: None },
+        platform: vaultquake_rehearsal_model::platform::Platform::Machines { unit: None },
         images: Vec::new(),
         immutable_fields: Default::default(),
         upgrade_hazards: Vec::new(),

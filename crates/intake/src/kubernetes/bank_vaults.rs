@@ -43,7 +43,7 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
     let mut deployed = workload::read(&set, &objects, &in_resource)?;
     deployed.by = "a Bank-Vaults resource";
     deployed.location = resource.location.clone();
-    deployed.platform = Some(vaultquake_model::platform::Platform::Other(deployed.by.to_owned()));
+    deployed.platform = Some(vaultquake_rehearsal_model::platform::Platform::Other(deployed.by.to_owned()));
     deployed.images.clear();
     // The pods are only an outline of those that the operator makes.
     for host in &mut deployed.hosts {

@@ -5,7 +5,7 @@ use crate::deployed::Deployed;
 use crate::platform::literal_name;
 use crate::yaml_tree::Node;
 use crate::{ImmutableField, Located, ServerImage};
-use vaultquake_model::platform::{Applier, Platform, StatefulSet};
+use vaultquake_rehearsal_model::platform::{Applier, Platform, StatefulSet};
 
 pub fn add(workload: &Node, container: &Node, deployed: &mut Deployed) {
     let image = container.text("image").unwrap_or_default();

@@ -5,7 +5,8 @@ use super::entry::SheetEntry;
 use crate::{Located, TwinSources};
 use std::path::{Path, PathBuf};
 use vaultquake_input::{InputError, at_home, kind_of};
-use vaultquake_model::{Span, StatedSites, UpgradeMethod};
+use vaultquake_model::{Span, StatedSites};
+use vaultquake_rehearsal_model::UpgradeMethod;
 
 /// A rolling restart waits this long for each node.
 const UNSEAL_TAKES_MAX: Span = vaultquake_model::Scenario::UNSEAL_TAKES_MAX;

@@ -19,7 +19,7 @@ use std::collections::{BTreeSet, HashSet};
 use std::mem::{discriminant, take};
 use vaultquake_configcheck::Release;
 use vaultquake_input::InputError;
-use vaultquake_model::platform::Platform;
+use vaultquake_rehearsal_model::platform::Platform;
 use vaultquake_rules::details::Property;
 
 const REDUNDANCY_ZONE: &str = "autopilot_redundancy_zone";

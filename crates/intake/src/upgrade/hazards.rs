@@ -6,7 +6,8 @@ use crate::tree::has_extension;
 use crate::{AuditDevice, Code, Deployment, FileRole, HazardScope, Located, Tree, UpgradeHazard};
 use std::path::Path;
 use vaultquake_configcheck::{Address, Release};
-use vaultquake_model::{Product, UpgradeMethod};
+use vaultquake_model::Product;
+use vaultquake_rehearsal_model::UpgradeMethod;
 
 /// Their commands can run before each start of a server.
 const STARTING_FILES: [FileRole; 6] = [

@@ -3,7 +3,7 @@
 use crate::{Deployment, Edit};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use vaultquake_model::platform::VersionLines;
+use vaultquake_rehearsal_model::platform::VersionLines;
 
 /// No release has this version, so no line can have it already.
 const PROBE: &str = "9.8.7";

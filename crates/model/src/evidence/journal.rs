@@ -569,3 +569,9 @@ pub enum Event {
     ForeignResponse(Box<crate::ForeignResponse>),
     FaultLeftOut(Box<crate::LeftOutFault>),
 }
+
+impl From<crate::ProcedureEvent> for Event {
+    fn from(event: crate::ProcedureEvent) -> Self {
+        Self::Procedure(event.into())
+    }
+}

@@ -8,6 +8,7 @@ pub(crate) mod credential_life;
 pub(crate) mod damage;
 pub(crate) mod file_scan;
 pub(crate) mod foreign_response;
+pub(crate) mod inventory;
 pub(crate) mod isolation_probe;
 pub(crate) mod journal;
 pub(crate) mod link_probe;

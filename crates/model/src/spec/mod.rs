@@ -1,5 +1,6 @@
 //! What users write, after validation: scenarios, blueprints, suites and attach files.
 
+pub(crate) mod acceptance;
 pub(crate) mod action;
 pub(crate) mod alert;
 pub(crate) mod application_pods;
@@ -15,6 +16,7 @@ pub(crate) mod hosts;
 pub(crate) mod membership;
 pub(crate) mod objective;
 pub(crate) mod phase;
+pub(crate) mod planned_node;
 pub(crate) mod program;
 pub(crate) mod promql;
 pub(crate) mod provenance;

@@ -1,12 +1,10 @@
 //! Builds small synthetic runs for the tests of the judging half. It uses no clock and no random numbers.
 
 mod client;
-mod copy;
 mod folder;
 mod simulation;
 
 pub use client::{running_client, with_client};
-pub use copy::{client_facts, copy_facts, lost_access, moved_copy};
 pub use folder::{save, without_choice_of_proof};
 pub use simulation::{Record, Simulation};
 

@@ -3,7 +3,7 @@
 use super::*;
 use std::path::Path;
 use vaultquake_driver::options::LikeOptions;
-use vaultquake_model::platform::{Applier, HelmRelease};
+use vaultquake_rehearsal_model::platform::{Applier, HelmRelease};
 use vaultquake_twin::TwinFlags;
 
 type Folder<'f> = &'f [(&'f str, &'f str)];

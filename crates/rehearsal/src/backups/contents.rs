@@ -9,7 +9,7 @@ use std::ops::ControlFlow;
 use std::path::Path;
 use vaultquake_cluster::machine::Sha256;
 use vaultquake_cluster::snapshot::{STATE, field, number};
-use vaultquake_model::StoredSize;
+use vaultquake_rehearsal_model::StoredSize;
 
 /// Has the cluster's id, and is written once.
 const CLUSTER_INFO: &[u8] = b"core/cluster/local/info";

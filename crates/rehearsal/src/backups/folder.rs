@@ -13,8 +13,8 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::snapshot::{META, STATE, packed_at};
-use vaultquake_model::SnapshotTimeSource;
 use vaultquake_model::error::{Context, Result};
+use vaultquake_rehearsal_model::SnapshotTimeSource;
 
 const META_BYTES_MAX: u64 = 1 << 20;
 /// Written beside a snapshot, and so a moment after it.

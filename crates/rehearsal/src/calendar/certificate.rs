@@ -2,7 +2,7 @@
 
 use super::time::unix_time;
 use jiff::Timestamp;
-use vaultquake_model::EndingCause;
+use vaultquake_rehearsal_model::EndingCause;
 use x509_parser::extensions::ParsedExtension;
 use x509_parser::pem::Pem;
 

@@ -8,7 +8,7 @@ use super::time::{DAY, HOUR, MINUTE, WEEK, after};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::HashMap;
 use vaultquake_auditlog::{CredentialUse, Fingerprint, Occurrences};
-use vaultquake_model::{EndingCause, EndingUsage};
+use vaultquake_rehearsal_model::{EndingCause, EndingUsage};
 
 /// How much the absence of a request means.
 #[derive(Clone, Copy, PartialEq)]

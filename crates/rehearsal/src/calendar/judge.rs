@@ -5,12 +5,13 @@ use super::time::{DAY, WEEK, after};
 use super::wording;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use vaultquake_cluster::machine::Sha256;
-use vaultquake_model::EndingUsage::{Ambiguous, Configured, InUse, Presumed, Unknown};
-use vaultquake_model::{
-    AcceptedEnding, CALENDAR_VERSION, Calendar, CalendarEntry, CalendarGap, CalendarScope, Ending,
-    EndingCause, EndingKind, EndingProof, Excuse, Verdict, fits_glob, utc_date,
-};
+use vaultquake_model::{AcceptedEnding, EndingKind, Excuse, Verdict, fits_glob};
 use vaultquake_policy::{Decision, Observation, decide};
+use vaultquake_rehearsal_model::EndingUsage::{Ambiguous, Configured, InUse, Presumed, Unknown};
+use vaultquake_rehearsal_model::{
+    CALENDAR_VERSION, Calendar, CalendarEntry, CalendarGap, CalendarScope, Ending, EndingCause, EndingProof,
+    utc_date,
+};
 
 /// More entries that differ only in their role become one.
 const ALIKE_MAX: usize = 5;
@@ -175,8 +176,8 @@ mod tests {
     use super::*;
     use crate::calendar::subject::Found;
     use jiff::Timestamp;
-    use vaultquake_model::EndingUsage;
-    use vaultquake_model::testing::copy_facts;
+    use vaultquake_rehearsal_model::EndingUsage;
+    use vaultquake_rehearsal_model::testing::copy_facts;
 
     /// Tokens of the clients `a` and `b`.
     fn facts(usage: EndingUsage) -> CalendarFacts {

@@ -8,7 +8,7 @@ use std::collections::{HashMap, HashSet};
 use std::net::IpAddr;
 use std::rc::Rc;
 use vaultquake_auditlog::{CredentialUse, Fingerprint, Occurrences};
-use vaultquake_model::{EndingCause, TtlLimit};
+use vaultquake_rehearsal_model::{EndingCause, TtlLimit};
 
 /// Has no `Debug`, because it contains tokens.
 #[derive(Default)]

@@ -5,7 +5,7 @@
 //! 2. `find` computes the dates from the store. `habits` decides from the audit log whether a client depends
 //!    on each.
 //! 3. `prove` moves the clock to the day before and the day after each date, and sends a request on both.
-//! 4. `judge` turns these facts into a [`Calendar`](vaultquake_model::Calendar). It touches nothing live.
+//! 4. `judge` turns these facts into a [`Calendar`](vaultquake_rehearsal_model::Calendar). It touches nothing live.
 
 mod certificate;
 mod find;
@@ -28,8 +28,8 @@ use std::time::Instant;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_cluster::bootstrap::restore::first_end;
-use vaultquake_model::CalendarScope;
 use vaultquake_model::error::Result;
+use vaultquake_rehearsal_model::CalendarScope;
 
 /// Restores the snapshot, finds its dates and proves them.
 pub async fn look_ahead(

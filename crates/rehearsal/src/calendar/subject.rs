@@ -6,7 +6,8 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
 use std::collections::BTreeSet;
 use std::rc::Rc;
-use vaultquake_model::{Ending, EndingCause, EndingKind, EndingProof, EndingUsage, utc_date};
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::{Ending, EndingCause, EndingProof, EndingUsage, utc_date};
 
 /// Stands for the path of batch tokens, which the log does not have.
 pub const BATCH_TOKENS: &str = "batch";

@@ -3,15 +3,16 @@
 use super::subject::BATCH_TOKENS;
 use crate::verdict::findings::listed;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::EndingCause::{
-    Certificate, Chain, MaxTtl, OutlivesIssuer, Parent, Rotation, Ttl, Uses,
-};
 use vaultquake_model::EndingKind::{
     Crl, Issuer, Key, Lease, Listener, LoginCertificate, PkiRole, Secret, SecretId, Setting, StaticRole,
     Token,
 };
-use vaultquake_model::{
-    CalendarEntry, CalendarGap, CalendarScope, Ending, EndingUsage, TtlLimit, Verdict, counted, utc_date,
+use vaultquake_model::{Verdict, counted};
+use vaultquake_rehearsal_model::EndingCause::{
+    Certificate, Chain, MaxTtl, OutlivesIssuer, Parent, Rotation, Ttl, Uses,
+};
+use vaultquake_rehearsal_model::{
+    CalendarEntry, CalendarGap, CalendarScope, Ending, EndingUsage, TtlLimit, utc_date,
 };
 
 pub fn headline(scope: &CalendarScope, entries: &[CalendarEntry], gaps: &[CalendarGap]) -> String {

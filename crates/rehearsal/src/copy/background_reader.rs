@@ -88,7 +88,7 @@ fn chosen(known: &Inventory) -> Vec<(String, Option<u64>)> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::testing::copy_facts;
+    use vaultquake_rehearsal_model::testing::copy_facts;
 
     #[test]
     fn secrets_of_the_whole_mount_are_chosen() {

@@ -7,7 +7,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, Signal, active_node};
 use vaultquake_cluster::bootstrap::restore::{OPENS_WITHIN, serve_again};
 use vaultquake_cluster::bootstrap::{BootstrapError, wait_for_redundancy};
-use vaultquake_model::{CopyStage, CopyStep};
+use vaultquake_rehearsal_model::{CopyStage, CopyStep};
 
 /// Restarts the nodes one by one, the leader last. `steps` also gets the step that failed.
 pub async fn restart_all(

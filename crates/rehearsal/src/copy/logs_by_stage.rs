@@ -4,7 +4,8 @@ use crate::inventory::logs::{attempts, group};
 use std::path::PathBuf;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::server_log::read_part;
-use vaultquake_model::{CopyStage, EgressAttempt, NodeId, StageLogs};
+use vaultquake_model::NodeId;
+use vaultquake_rehearsal_model::{CopyStage, EgressAttempt, StageLogs};
 
 /// The part of one log that belongs to one stage.
 struct Part {

@@ -3,11 +3,12 @@
 //! A node needs the KMS when it starts, joins or becomes active, and for a root token or a snapshot. It
 //! serves without.
 
+use crate::kms::{CopySeal, KmsOpen};
 use std::time::Duration;
 use vaultquake_cluster::backend::ClusterError;
 use vaultquake_cluster::bootstrap::BootstrapError;
-use vaultquake_cluster::sandbox::{CopySeal, KmsOpen};
-use vaultquake_model::{Aborted, Cause, CopyFacts, CopyStage, KmsOutcome, StageLogs, Verdict};
+use vaultquake_model::Verdict;
+use vaultquake_rehearsal_model::{Aborted, Cause, CopyFacts, CopyStage, KmsOutcome, StageLogs};
 
 /// Longer than servers take to repeat a request that failed.
 const FAILS_FOR: Duration = Duration::from_secs(20);

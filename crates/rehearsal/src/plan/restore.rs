@@ -3,7 +3,8 @@
 
 use super::platforms::{Commands, Node, Setting, Side, tell_haproxy};
 use super::script::{Script, function, printed_done};
-use vaultquake_model::{PlanStep, counted, shell_quote};
+use vaultquake_model::{counted, shell_quote};
+use vaultquake_rehearsal_model::PlanStep;
 
 /// A large snapshot takes minutes to load.
 const LOADS_S: u64 = 900;

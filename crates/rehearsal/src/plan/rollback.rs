@@ -3,7 +3,8 @@
 use super::platforms::Side;
 use super::restore::Restore;
 use super::script::{Script, printed_done};
-use vaultquake_model::{PlanStep, Rollback, RollbackMethod, RollbackStep};
+use vaultquake_model::{Rollback, RollbackMethod, RollbackStep};
+use vaultquake_rehearsal_model::PlanStep;
 
 /// `None` if the platform cannot go that way.
 pub fn steps(restore: &Restore, rollback: &Rollback) -> Option<Vec<PlanStep>> {

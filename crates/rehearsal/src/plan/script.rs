@@ -2,7 +2,8 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
-use vaultquake_model::{PlanCommand, shell_quote};
+use vaultquake_model::shell_quote;
+use vaultquake_rehearsal_model::PlanCommand;
 
 /// The last line of output of a step that has succeeded.
 const DONE: &str = "DONE";

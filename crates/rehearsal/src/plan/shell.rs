@@ -5,7 +5,7 @@
 
 use super::platforms::{Commands, Setting};
 use super::script::{Script, function, printed_done};
-use vaultquake_model::PlanStep;
+use vaultquake_rehearsal_model::PlanStep;
 
 const PROMPTS: [&str; 2] = [
     r#"need() {

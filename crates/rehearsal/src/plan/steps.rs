@@ -6,10 +6,11 @@ use super::restore::Restore;
 use super::rollback;
 use super::script::{Script, function, if_then, printed_done};
 use super::shell::{define_functions, set_variables};
-use vaultquake_model::platform::Platform;
-use vaultquake_model::{
-    BalancerHandling, CopyServer, DrainCommands, Instructions, NodeTurn, PlanStep, PlannedCluster, Procedure,
-    TurnKind, UpgradeMethod, UpgradePlan, UpgradeReport, counted, shell_quote,
+use vaultquake_model::{BalancerHandling, DrainCommands, counted, shell_quote};
+use vaultquake_rehearsal_model::platform::Platform;
+use vaultquake_rehearsal_model::{
+    CopyServer, Instructions, NodeTurn, PlanStep, PlannedCluster, Procedure, TurnKind, UpgradeMethod,
+    UpgradePlan, UpgradeReport,
 };
 
 const SEE_MISHAPS: &str = "Touch no other node, and see \"If the day goes wrong\".";

@@ -3,8 +3,9 @@
 use super::steps::instructions;
 use std::io::Write;
 use std::process::{Command, Output, Stdio};
-use vaultquake_model::platform::*;
 use vaultquake_model::*;
+use vaultquake_rehearsal_model::platform::*;
+use vaultquake_rehearsal_model::*;
 
 fn turn(kind: TurnKind, led: bool) -> NodeTurn {
     NodeTurn { kind, led, handling: BalancerHandling::Ignore, has_substitute: led, took_ms: 1.0 }

@@ -5,9 +5,8 @@
 
 use vaultquake_model::FaultKind::{Downgrade, Join, RemovePeer, Stop, Upgrade};
 use vaultquake_model::UpgradeSide::{From, To};
-use vaultquake_model::{
-    BalancerHandling, FaultKind, NodeId, Scenario, Span, Step, Target, UpgradeMethod, When,
-};
+use vaultquake_model::{BalancerHandling, FaultKind, NodeId, Scenario, Span, Step, Target, When};
+use vaultquake_rehearsal_model::UpgradeMethod;
 
 /// Long enough for each node to get requests of every kind.
 const REST: Span = Span::from_secs(4);

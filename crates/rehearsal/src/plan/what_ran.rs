@@ -2,9 +2,10 @@
 
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::{
-    BalancerHandling, Connections, Event, FaultKind, FaultRow, Load, NodeTurn, ProcedureEvent, Role, Route,
-    RouteOutage, RunResult, TurnKind, UpgradePlan, Workload,
+    BalancerHandling, Connections, Event, FaultKind, FaultRow, Load, ProcedureEvent, Role, Route, RunResult,
+    Workload,
 };
+use vaultquake_rehearsal_model::{NodeTurn, RouteOutage, TurnKind, UpgradePlan};
 
 /// A share of all cores.
 const BUSY_SHARE: f64 = 0.25;

@@ -25,7 +25,7 @@ use vaultquake_auditlog as auditlog;
 use vaultquake_auditlog::{ITEMS_MAX, Traffic, UNKNOWN};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::{Error, Result};
-use vaultquake_model::{LogFate, LogShare};
+use vaultquake_rehearsal_model::{LogFate, LogShare};
 
 /// One distinct request of the logs.
 pub struct Logged {

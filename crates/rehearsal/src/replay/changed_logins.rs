@@ -7,7 +7,7 @@ use super::request::{MADE_UP, strings};
 use serde_json::json;
 use std::collections::BTreeSet;
 use vaultquake_auditlog::Identity;
-use vaultquake_model::{ClientName, Gap, RoleName};
+use vaultquake_rehearsal_model::{ClientName, Gap, RoleName};
 
 /// Each takes one request.
 const TOKENS_MAX: usize = 20_000;

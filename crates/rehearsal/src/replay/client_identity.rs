@@ -9,7 +9,8 @@ use super::request::{MADE_UP, strings};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_auditlog::Identity;
-use vaultquake_model::{ClientName, fits_glob};
+use vaultquake_model::fits_glob;
+use vaultquake_rehearsal_model::ClientName;
 
 pub const OPERATOR: usize = 0;
 pub const ANONYMOUS: usize = 1;

@@ -57,7 +57,7 @@ use std::time::Instant;
 use unusual_requests::Usage;
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
-use vaultquake_model::{ClientFacts, Gap, LogShare};
+use vaultquake_rehearsal_model::{ClientFacts, Gap, LogShare};
 
 /// The clients of a copy, ready to send their requests.
 pub struct Clients {

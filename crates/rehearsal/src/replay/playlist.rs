@@ -23,7 +23,8 @@ use std::time::Duration;
 use vaultquake_auditlog::{self as auditlog, ARRIVALS_MAX, Arrival, Traffic};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
-use vaultquake_model::{LogFate, Omission, TrafficShare, Workload};
+use vaultquake_model::{Omission, TrafficShare, Workload};
+use vaultquake_rehearsal_model::LogFate;
 use vaultquake_run::snapshot_copy::{Playlist, Reach, Track};
 
 /// One distinct request of the logs.

@@ -11,7 +11,7 @@ use super::unusual_requests;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use vaultquake_model::RuleName;
+use vaultquake_rehearsal_model::RuleName;
 
 /// The cluster on both sides. A change may add and remove rules, so those of both are tried.
 pub struct Rules<'s> {

@@ -14,7 +14,7 @@ use super::request_order::is_never_sent;
 use super::unusual_requests;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use vaultquake_auditlog as auditlog;
-use vaultquake_model::{LogFate, LogShare};
+use vaultquake_rehearsal_model::{LogFate, LogShare};
 
 /// With more groups than this, one client tries each.
 const TRIED_TWICE_MAX: usize = 1_000;

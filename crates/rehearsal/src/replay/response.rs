@@ -2,7 +2,7 @@
 
 use crate::json::texts;
 use serde_json::Value;
-use vaultquake_model::ResponseSeen;
+use vaultquake_rehearsal_model::ResponseSeen;
 
 const ERROR_CHARS_MAX: usize = 300;
 

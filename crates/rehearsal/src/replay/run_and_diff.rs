@@ -18,7 +18,8 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_input::is_token;
 use vaultquake_model::error::Result;
-use vaultquake_model::{ClientFacts, Difference, Effect, Gap, LogFate, ResponseSeen, bail};
+use vaultquake_model::{Effect, bail};
+use vaultquake_rehearsal_model::{ClientFacts, Difference, Gap, LogFate, ResponseSeen};
 
 /// After so many requests in a row without a response, a server hangs or the machine is too busy.
 const SILENT_MAX: usize = 3 * AT_ONCE;

@@ -68,7 +68,7 @@ impl Usage {
         }
     }
 
-    /// See [`vaultquake_model::Difference::is_unused`].
+    /// See [`vaultquake_rehearsal_model::Difference::is_unused`].
     pub fn lacks(&self, request: &Request, survey: &Survey) -> bool {
         let path = &&*request.path;
         match (&*request.variant, &self.endpoints) {

@@ -6,7 +6,8 @@ use super::mount_names::{name_of, split_namespace};
 use super::wording::{check, entries, file_name, time};
 use crate::backups::{Backups, Contents, SnapshotFile};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{MountContent, RestoreCheck, StoredSize, Verdict, thousands};
+use vaultquake_model::{Verdict, thousands};
+use vaultquake_rehearsal_model::{MountContent, RestoreCheck, StoredSize};
 
 /// A mount has shrunk if it lost more than half of its entries or bytes, and at least this much.
 const SHRINK_MIN: StoredSize = StoredSize { entries: 20, bytes: 1_000_000 };

@@ -1,7 +1,7 @@
 //! What the servers of a restore drill have shown.
 
 use std::collections::BTreeMap;
-use vaultquake_model::RestoreStep;
+use vaultquake_rehearsal_model::RestoreStep;
 
 pub(super) const VOTERS: u8 = 3;
 /// In the private folder, because whole keys name secrets.

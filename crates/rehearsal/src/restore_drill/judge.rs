@@ -10,10 +10,9 @@ use super::wording::{check, entries, file_name, first_sentence, time};
 use crate::backups::Condition;
 use crate::copy::KeyShares;
 use crate::sandbox::RestoreDrill;
-use vaultquake_model::{
-    CopyServer, EntryProblem, RESTORE_VERSION, RestoreCheck, RestoreReport, Verdict, thousands,
-};
+use vaultquake_model::{Verdict, thousands};
 use vaultquake_policy::{Observation, decide};
+use vaultquake_rehearsal_model::{CopyServer, EntryProblem, RESTORE_VERSION, RestoreCheck, RestoreReport};
 
 const NAMED_MAX: usize = 3;
 

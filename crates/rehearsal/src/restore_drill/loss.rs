@@ -3,7 +3,8 @@
 use super::compare::{comparable, interval_ms};
 use super::wording::{about, check, time};
 use crate::sandbox::RestoreDrill;
-use vaultquake_model::{RestoreCheck, SnapshotTimeSource, Verdict, WriteRateSource};
+use vaultquake_model::Verdict;
+use vaultquake_rehearsal_model::{RestoreCheck, SnapshotTimeSource, WriteRateSource};
 
 /// The clocks of two machines may differ by this much.
 const AHEAD_MAX_MS: f64 = 60e3;

@@ -7,7 +7,7 @@
 //!    and leases before `read_back` has read them. Then each key share has to make a root token there.
 //! 2. Three nodes with the real clock are timed, from the start of the first until each serves.
 //! 3. `judge` turns these facts and those of [`backups`](crate::backups) into a
-//!    [`RestoreReport`](vaultquake_model::RestoreReport). It touches nothing live.
+//!    [`RestoreReport`](vaultquake_rehearsal_model::RestoreReport). It touches nothing live.
 
 mod compare;
 mod facts;
@@ -40,8 +40,8 @@ use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::restore::first_end;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
-use vaultquake_model::RestoreStep;
 use vaultquake_model::error::{Error, Result};
+use vaultquake_rehearsal_model::RestoreStep;
 use vaultquake_run::snapshot_copy::Joining;
 
 const CLOCK_BEFORE_S: i64 = 3600;

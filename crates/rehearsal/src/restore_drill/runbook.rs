@@ -7,10 +7,10 @@ use crate::plan::platforms::{self, Setting, Side};
 use crate::plan::restore::Restore;
 use crate::plan::script::{Script, function, printed_done};
 use crate::plan::shell::{define_functions, set_variables};
-use vaultquake_model::platform::Platform;
-use vaultquake_model::{
-    CopyServer, PlanStep, PlannedCluster, PlannedNode, Product, RestoreReport, UpgradeMethod, counted,
-    utc_date,
+use vaultquake_model::{PlannedNode, Product, counted};
+use vaultquake_rehearsal_model::platform::Platform;
+use vaultquake_rehearsal_model::{
+    CopyServer, PlanStep, PlannedCluster, RestoreReport, UpgradeMethod, utc_date,
 };
 
 pub const RUNBOOK: &str = "runbook.md";

@@ -7,10 +7,10 @@ use crate::copy::KeyShares;
 use crate::sandbox::RestoreDrill;
 use jiff::Timestamp;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::platform::{Applier, Platform, StatefulSet};
-use vaultquake_model::{
-    CopyServer, PlannedCluster, PlannedNode, RestoreReport, SnapshotTimeSource, Span, StoredSize, Verdict,
-    WriteRateSource,
+use vaultquake_model::{PlannedNode, Span, Verdict};
+use vaultquake_rehearsal_model::platform::{Applier, Platform, StatefulSet};
+use vaultquake_rehearsal_model::{
+    CopyServer, PlannedCluster, RestoreReport, SnapshotTimeSource, StoredSize, WriteRateSource,
 };
 
 const HOUR_S: i64 = 3600;

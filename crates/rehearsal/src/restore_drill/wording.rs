@@ -1,7 +1,8 @@
 //! Times, numbers and files in the sentences of a restore drill.
 
 use std::path::Path;
-use vaultquake_model::{RestoreCheck, Verdict, thousands};
+use vaultquake_model::{Verdict, thousands};
+use vaultquake_rehearsal_model::RestoreCheck;
 
 pub(crate) fn check(name: &str, verdict: Verdict, text: String) -> RestoreCheck {
     RestoreCheck { name: name.to_owned(), verdict, text }

@@ -3,15 +3,13 @@
 use super::shown_files::{OPERATORS_FOLDER, audit_log_inside};
 use crate::backups::{Backups, LoggedWrites};
 use crate::copy::NamespaceKeys;
+use crate::kms::SealPlan;
 use crate::wrapped_keys::Rewrapped;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use vaultquake_cluster::sandbox::SealPlan;
 use vaultquake_cluster::services::Installation;
-use vaultquake_model::{
-    Acceptance, AcceptedEnding, CopyFinding, CopyServer, Gate, KnownFinding, PlannedCluster, Product,
-    Scenario, Server, SnapshotFacts, Span,
-};
+use vaultquake_model::{Acceptance, AcceptedEnding, Gate, KnownFinding, Product, Scenario, Server, Span};
+use vaultquake_rehearsal_model::{CopyFinding, CopyServer, PlannedCluster, SnapshotFacts};
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
 #[derive(Serialize, Deserialize)]

@@ -10,10 +10,11 @@ pub use job::{
 pub use shown_files::{OPERATORS_FOLDER, move_files};
 
 use crate::copy::{CopiedCluster, CopyPlan, MoreKeys};
+use crate::kms::CopySeal;
 use std::path::PathBuf;
 use std::sync::Arc;
 use vaultquake_cluster::sandbox::leftovers::{ROOM, SIDES};
-use vaultquake_cluster::sandbox::{CopySeal, SandboxSpec, set_up_rootfs_with};
+use vaultquake_cluster::sandbox::{SandboxSpec, set_up_rootfs_with};
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;

@@ -25,8 +25,9 @@ use vaultquake_cluster::backend::{Cluster, ClusterError, DataDir, Signal};
 use vaultquake_cluster::bootstrap::restore::{OPENS_WITHIN, first_end};
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::machine::{blocking, copy_below};
+use vaultquake_model::Inventory;
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Aborted, Cause, CheckRun, CopyStage, Inventory, RehearsalFacts, Rehearsed};
+use vaultquake_rehearsal_model::{Aborted, Cause, CheckRun, CopyStage, RehearsalFacts, Rehearsed};
 
 const AFTER: &str = "after";
 

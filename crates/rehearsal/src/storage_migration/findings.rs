@@ -9,7 +9,8 @@ use std::collections::BTreeSet;
 use vaultquake_cluster::backend::{ClusterError, UnexpectedExit};
 use vaultquake_cluster::bootstrap::BootstrapError;
 use vaultquake_model::error::Error;
-use vaultquake_model::{MigrationReport, RestoreCheck, Verdict, exit_reason, thousands};
+use vaultquake_model::{Verdict, exit_reason, thousands};
+use vaultquake_rehearsal_model::{MigrationReport, RestoreCheck};
 
 const NAMED_MAX: usize = 3;
 

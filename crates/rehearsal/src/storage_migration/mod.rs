@@ -25,9 +25,8 @@ use std::time::Duration;
 use vaultquake_cluster::bootstrap::{BootstrapError, Progress};
 use vaultquake_cluster::sandbox::leftovers::SIDES;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{
-    Inventory, MIGRATION_VERSION, MigrationReport, RestoreCheck, RestoreStep, UpgradeSide, Verdict,
-};
+use vaultquake_model::{Inventory, UpgradeSide, Verdict};
+use vaultquake_rehearsal_model::{MIGRATION_VERSION, MigrationReport, RestoreCheck, RestoreStep};
 
 /// Fails if the keys are wrong, the control does not serve, or this machine cannot set a step up.
 pub async fn rehearse_migration(

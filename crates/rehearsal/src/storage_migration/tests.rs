@@ -5,8 +5,8 @@ use super::served::compare;
 use crate::old_store::Entries;
 use vaultquake_cluster::backend::{ClusterError, UnexpectedExit};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::testing::copy_facts;
 use vaultquake_model::{Inventory, NodeId};
+use vaultquake_rehearsal_model::testing::copy_facts;
 
 #[test]
 fn an_entry_arrives_only_with_the_same_bytes() {

@@ -8,10 +8,11 @@ use ring::digest::{SHA256, digest};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    Acceptance, Accepted, CheckOutcome, ClientName, CopyFacts, Difference, Edit, Effect, Excuse, Inventory,
-    MountSecrets, Resource, ResourceKind, SettingChange, SettingValue, Verdict, fits_glob,
+    Acceptance, Accepted, CheckOutcome, Effect, Excuse, Inventory, MountSecrets, Resource, ResourceKind,
+    Verdict, fits_glob,
 };
 use vaultquake_policy::Observation;
+use vaultquake_rehearsal_model::{ClientName, CopyFacts, Difference, Edit, SettingChange, SettingValue};
 
 pub(super) struct Acceptances<'a> {
     entries: &'a [Acceptance],

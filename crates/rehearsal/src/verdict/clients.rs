@@ -5,9 +5,10 @@ use super::findings::{Findings, listed};
 use super::redact::Names;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{
-    Accepted, ClientFacts, ClientName, ClientReport, Consequence, CopyFinding, Difference, DifferenceRow,
-    Effect, ImpactKind, ResponseSeen, RoleName, Verdict, counted, describe_lifetime, thousands,
+use vaultquake_model::{Accepted, Effect, Verdict, counted, thousands};
+use vaultquake_rehearsal_model::{
+    ClientFacts, ClientName, ClientReport, Consequence, CopyFinding, Difference, DifferenceRow, ImpactKind,
+    ResponseSeen, RoleName, describe_lifetime,
 };
 
 /// The report says how many more there are, and always names all clients.

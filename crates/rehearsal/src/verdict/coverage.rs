@@ -5,9 +5,9 @@ use super::findings::{Findings, listed};
 use super::redact::Names;
 use super::untested::not_tested;
 use vaultquake_model::Verdict::Inconclusive;
-use vaultquake_model::{
-    ClientFacts, ClientReport, Gap, Inventory, LogFate, LogShare, NotTested, ResourceKind, Seen, ThingRow,
-    UpgradeReport, counted, thousands,
+use vaultquake_model::{Inventory, ResourceKind, counted, thousands};
+use vaultquake_rehearsal_model::{
+    ClientFacts, ClientReport, Gap, LogFate, LogShare, NotTested, Seen, ThingRow, UpgradeReport,
 };
 
 /// The places of the rows whose mount a client used.

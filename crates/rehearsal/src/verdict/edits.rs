@@ -7,11 +7,14 @@ use super::findings::{Findings, listed};
 use super::redact::Names;
 use jiff::{SignedDuration, Timestamp};
 use std::cmp::Reverse;
-use vaultquake_model::ImpactKind::{self, Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::{
-    Accepted, ChangeReport, ClientFacts, ClientReport, Consequence, Described, Difference, Edit, EditRow,
-    Effect, Impact, SettingChange, SettingValue, counted, thousands,
+use vaultquake_model::{Accepted, Effect, counted, thousands};
+use vaultquake_rehearsal_model::ImpactKind::{
+    self, Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused,
+};
+use vaultquake_rehearsal_model::{
+    ChangeReport, ClientFacts, ClientReport, Consequence, Described, Difference, Edit, EditRow, Impact,
+    SettingChange, SettingValue,
 };
 
 const ENTRIES_MAX: usize = 1_000;

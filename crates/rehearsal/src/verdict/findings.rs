@@ -5,12 +5,12 @@ use super::inventory_changes::Loss;
 use super::redact::Names;
 use super::{inventory_changes, rollback, version_notes};
 use Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::{
-    Accepted, Cause, CauseEffect, ChangeLists, Consequence, CopyFacts, CopyFinding, CopyStage, Excuse, Gate,
-    ImpactKind, Inventory, LogLevel, RehearsalFacts, Rehearsed, ResourceKind, Seen, ThingRow, UpgradeReport,
-    Verdict, is_restriction,
-};
+use vaultquake_model::{Accepted, Excuse, Gate, Inventory, ResourceKind, Verdict, is_restriction};
 use vaultquake_policy::Observation;
+use vaultquake_rehearsal_model::{
+    Cause, CauseEffect, ChangeLists, Consequence, CopyFacts, CopyFinding, CopyStage, ImpactKind, LogLevel,
+    RehearsalFacts, Rehearsed, Seen, ThingRow, UpgradeReport,
+};
 
 /// A step without an active node for longer than this deserves a word.
 const LONG_MS: f64 = 60_000.0;

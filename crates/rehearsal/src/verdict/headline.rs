@@ -1,9 +1,8 @@
 //! One sentence for the person who decides.
 
 use super::findings::listed;
-use vaultquake_model::{
-    ClientReport, RehearsalReport, Rehearsed, ResourceKind, Seen, UpgradeReport, Verdict, counted, thousands,
-};
+use vaultquake_model::{ResourceKind, Verdict, counted, thousands};
+use vaultquake_rehearsal_model::{ClientReport, RehearsalReport, Rehearsed, Seen, UpgradeReport};
 
 pub(super) fn headline(report: &RehearsalReport) -> String {
     let copy = &report.copy;

@@ -4,9 +4,10 @@ use super::inventory_rows::by_key;
 use super::redact::Names;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
-    Count, CountRow, Inventory, MountSecrets, NO_VALUE, Resource, ResourceKind, SecretDigest, SecretsRow,
-    SettingsAnswer, SettingsChange, ThingState, UpgradeReport,
+    Count, Inventory, MountSecrets, NO_VALUE, Resource, ResourceKind, SecretDigest, SettingsAnswer,
+    ThingState,
 };
+use vaultquake_rehearsal_model::{CountRow, SecretsRow, SettingsChange, UpgradeReport};
 
 /// The report names the first of many. Their number is always complete.
 const NAMED_MAX: usize = 20;

@@ -3,9 +3,8 @@
 use super::plugins::missing;
 use super::redact::Names;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{
-    CopyFacts, CopyStage, Inventory, KnownCause, Resource, ResourceKind, Seen, ThingRow, ThingState, Verdict,
-};
+use vaultquake_model::{Inventory, Resource, ResourceKind, ThingState, Verdict};
+use vaultquake_rehearsal_model::{CopyFacts, CopyStage, KnownCause, Seen, ThingRow};
 
 /// Things whose state is shown. Roles, keys, policies and quotas are many, so only their changes are.
 const SHOWN: [ResourceKind; 6] = [

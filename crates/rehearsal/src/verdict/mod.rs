@@ -28,11 +28,12 @@ pub(crate) use version_notes::emergency_step;
 use accepted::Acceptances;
 use findings::Findings;
 use redact::Names;
-use vaultquake_model::{
-    Acceptance, Accepted, COPY_SHEET_VERSION, CheckOutcome, CopyFacts, CopyStep, KmsOpening, RehearsalFacts,
-    RehearsalReport, Rehearsed, Seen, UpgradeReport, UsedExcuse, Verdict,
-};
+use vaultquake_model::{Acceptance, Accepted, CheckOutcome, UsedExcuse, Verdict};
 use vaultquake_policy::{Observation, decide};
+use vaultquake_rehearsal_model::{
+    COPY_SHEET_VERSION, CopyFacts, CopyStep, KmsOpening, RehearsalFacts, RehearsalReport, Rehearsed, Seen,
+    UpgradeReport,
+};
 
 /// Judges only what the copy holds. With `hide_paths`, paths and names of the cluster are replaced by tokens
 /// that are the same in the whole report.

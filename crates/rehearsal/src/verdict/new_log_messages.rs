@@ -2,7 +2,7 @@
 
 use super::redact::Names;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{AttemptRow, CauseEffect, CopyFacts, CopyStage, LogGroup, LogLevel, LogRow};
+use vaultquake_rehearsal_model::{AttemptRow, CauseEffect, CopyFacts, CopyStage, LogGroup, LogLevel, LogRow};
 
 type Key<'f> = (LogLevel, &'f str, &'f str);
 

@@ -1,6 +1,7 @@
 //! Plugins that a server does not contain, and where they are to be had.
 
-use vaultquake_model::{CopyServer, Resource, ResourceKind};
+use vaultquake_model::{Resource, ResourceKind};
+use vaultquake_rehearsal_model::CopyServer;
 
 /// Plugins that the OpenBao project maintains outside the server.
 const EXTERNAL: [(ResourceKind, &[&str]); 3] = [

@@ -2,7 +2,7 @@
 
 use std::cell::RefCell;
 use std::collections::{HashMap, HashSet};
-use vaultquake_model::CopyFacts;
+use vaultquake_rehearsal_model::CopyFacts;
 
 /// With tokens, nothing that an operator named stays in the upgrade report.
 pub(super) struct Names {
@@ -66,7 +66,7 @@ impl Names {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::testing::copy_facts;
+    use vaultquake_rehearsal_model::testing::copy_facts;
 
     #[test]
     fn a_path_has_the_same_token_everywhere() {

@@ -1,7 +1,8 @@
 //! Whether the new version needs more memory or goroutines. That needs attention, but prevents nothing.
 
 use super::untested::not_tested;
-use vaultquake_model::{CopyFinding, UpgradeReport, Verdict, VersionUsage};
+use vaultquake_model::{Verdict, VersionUsage};
+use vaultquake_rehearsal_model::{CopyFinding, UpgradeReport};
 
 pub(super) fn judge(usage: &VersionUsage, report: &mut UpgradeReport) {
     if usage.rows.iter().any(|row| row.needs_more) {

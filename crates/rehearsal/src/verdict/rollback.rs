@@ -3,7 +3,8 @@
 use super::inventory_changes;
 use super::inventory_rows::by_key;
 use super::redact::Names;
-use vaultquake_model::{CopyFacts, Inventory, ResourceKind, RollbackResult, ThingState, WayBackRow};
+use vaultquake_model::{Inventory, ResourceKind, ThingState};
+use vaultquake_rehearsal_model::{CopyFacts, RollbackResult, WayBackRow};
 
 pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names) -> WayBackRow {
     let from = &facts.from;

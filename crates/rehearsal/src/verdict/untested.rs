@@ -1,7 +1,8 @@
 //! What a sandbox without a network cannot test, for everything that this cluster uses.
 
 use super::redact::Names;
-use vaultquake_model::{ConfigChange, CopyFacts, Inventory, NotTested, Rehearsed, ResourceKind, fits_glob};
+use vaultquake_model::{ConfigChange, Inventory, ResourceKind, fits_glob};
+use vaultquake_rehearsal_model::{CopyFacts, NotTested, Rehearsed};
 
 struct ExternalDependency {
     /// The plugins that need it. A name that ends with `*` is a beginning.

@@ -2,11 +2,9 @@
 
 use super::findings::{Findings, listed};
 use super::redact::Names;
-use vaultquake_model::platform::Platform;
-use vaultquake_model::{
-    CopyFinding, PlannedNode, RehearsalFacts, RehearsalReport, RollbackMethod, UpgradePlan, Verdict,
-    WayBackRow,
-};
+use vaultquake_model::{PlannedNode, RollbackMethod, Verdict};
+use vaultquake_rehearsal_model::platform::Platform;
+use vaultquake_rehearsal_model::{CopyFinding, RehearsalFacts, RehearsalReport, UpgradePlan, WayBackRow};
 
 pub(super) fn judge(
     seen: &RehearsalFacts,

@@ -3,7 +3,7 @@
 use super::findings::{Findings, listed};
 use super::redact::Names;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::{Aborted, Cause, CheckRun, CopyFacts, RehearsalFacts, Rehearsed};
+use vaultquake_rehearsal_model::{Aborted, Cause, CheckRun, CopyFacts, RehearsalFacts, Rehearsed};
 
 pub(super) fn judge(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names, found: &mut Findings) {
     for (number, run) in (1..).zip(&seen.checks) {

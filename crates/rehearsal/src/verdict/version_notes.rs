@@ -3,9 +3,8 @@
 
 use super::redact::Names;
 use serde_json::Value;
-use vaultquake_model::{
-    CopyFinding, CopyServer, Inventory, PlanStep, Product, ResourceKind, Verdict, Version,
-};
+use vaultquake_model::{Inventory, Product, ResourceKind, Verdict, Version};
+use vaultquake_rehearsal_model::{CopyFinding, CopyServer, PlanStep};
 
 /// Whether the upgrade crosses this version of the product.
 fn crosses(from: &CopyServer, to: &CopyServer, product: Product, version: [u64; 3]) -> bool {

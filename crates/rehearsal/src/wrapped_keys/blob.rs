@@ -1,8 +1,8 @@
 //! A wrapped value as the servers' library `go-kms-wrapping` stores it: its Protocol Buffers message
 //! `BlobInfo`.
 
+use crate::kms::open_envelope;
 use std::collections::BTreeMap;
-use vaultquake_cluster::sandbox::open_envelope;
 use vaultquake_cluster::snapshot::number;
 
 const CIPHERTEXT: u64 = 1;

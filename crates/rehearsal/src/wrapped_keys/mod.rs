@@ -11,6 +11,7 @@ mod rewrite;
 #[cfg(test)]
 mod tests;
 
+use crate::kms::LocalKms;
 use blob::Blob;
 use flate2::read::GzDecoder;
 use serde::{Deserialize, Serialize};
@@ -18,7 +19,6 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
-use vaultquake_cluster::sandbox::LocalKms;
 use vaultquake_cluster::snapshot::{STATE, field, number};
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};

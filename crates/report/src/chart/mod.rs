@@ -4,7 +4,6 @@
 mod axis;
 mod buckets;
 mod budget_shares;
-mod calendar;
 mod credentials;
 mod error_budget;
 mod failover_phases;
@@ -13,17 +12,16 @@ mod latency_limit;
 mod legend;
 mod load_panels;
 mod node_roles;
-mod palette;
+pub mod palette;
 mod percentiles;
 mod ramp;
 mod scale;
-mod svg;
+pub mod svg;
 mod timeline;
 mod trend;
 mod violation_history;
 
 pub use budget_shares::{BudgetShare, budget_shares};
-pub use calendar::calendar;
 pub use error_budget::budget;
 pub use failover_phases::anatomy;
 pub use growth::growth;
@@ -58,7 +56,7 @@ impl Size {
     }
 
     /// A part of all ids in the drawing, so that the two versions of a chart have different ones.
-    fn id(self, chart: &str) -> String {
+    pub fn id(self, chart: &str) -> String {
         format!("{chart}-{}", self.pick("w", "n"))
     }
 }

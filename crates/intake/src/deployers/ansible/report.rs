@@ -133,7 +133,7 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
     deployed.variables.clone_from(&first.variables);
     if first.is_in_container {
         let name = "a container that Ansible starts".to_owned();
-        deployed.platform = Some(vaultquake_model::platform::Platform::Other(name));
+        deployed.platform = Some(vaultquake_rehearsal_model::platform::Platform::Other(name));
     }
     deployed.take(&first.task.play.file, FileRole::AnsiblePlay);
     for server in &cluster.servers {

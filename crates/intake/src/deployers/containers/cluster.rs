@@ -8,7 +8,7 @@ use crate::lists::{connected, extend_new, grouped};
 use crate::operations::Trigger;
 use crate::server::Node;
 use crate::{Fact, FileRole, Finding};
-use vaultquake_model::platform::{ComposeProject, Platform};
+use vaultquake_rehearsal_model::platform::{ComposeProject, Platform};
 
 pub fn deployed(stack: &Stack) -> Vec<Deployed> {
     let running = stack.containers.iter().filter(|container| container.replicas.value() != Some(&0));

@@ -46,7 +46,7 @@ pub(crate) fn follow(script: &Source, deployed: &mut Deployed) {
     let server = commands.iter().find(|command| mode(command) == Some(Mode::Server));
     if machine.commands.iter().any(|command| command.is_remote() && mode(command) == Some(Mode::Server)) {
         let name = "a container that a boot script starts".to_owned();
-        deployed.platform = Some(vaultquake_model::platform::Platform::Other(name));
+        deployed.platform = Some(vaultquake_rehearsal_model::platform::Platform::Other(name));
     }
     let started = Started::of(server, &machine);
     if !started.texts.is_empty() {

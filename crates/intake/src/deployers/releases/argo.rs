@@ -12,7 +12,7 @@ use crate::tree::normalised;
 use crate::yaml_tree::Node;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use vaultquake_model::platform::Applier;
+use vaultquake_rehearsal_model::platform::Applier;
 
 const APPLICATIONS_MAX: usize = 1000;
 

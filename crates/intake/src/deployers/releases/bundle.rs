@@ -8,7 +8,7 @@ use crate::{Located, Source, SourceLocation};
 use base64::prelude::{BASE64_STANDARD, Engine};
 use std::collections::HashSet;
 use std::path::PathBuf;
-use vaultquake_model::platform::{Applier, HelmRelease};
+use vaultquake_rehearsal_model::platform::{Applier, HelmRelease};
 
 pub const KUBECTL_GET: &str =
     "kubectl get statefulset,deployment,configmap,service,ingress,pdb,cronjob -o yaml";

@@ -11,7 +11,7 @@ use crate::yaml_tree::{Node, Value};
 use crate::{Fact, Located, kubernetes, release};
 use std::path::Path;
 use vaultquake_model::Product;
-use vaultquake_model::platform::Applier;
+use vaultquake_rehearsal_model::platform::Applier;
 
 /// Parts of the addresses at which the makers publish their charts.
 const OFFICIAL: [&str; 5] = [

@@ -9,7 +9,7 @@ use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::yaml_tree::Node;
 use crate::{Code, Configuration, Fact, Facts, FileRole, Harm, Source, operations};
-use vaultquake_model::platform::{Applier, Platform, StatefulSet};
+use vaultquake_rehearsal_model::platform::{Applier, Platform, StatefulSet};
 
 pub fn deployed(server: &HelmServer, found: &FoundReleases, files: &ReleaseFiles) -> Deployed {
     let origin = &server.origin;

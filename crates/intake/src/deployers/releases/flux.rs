@@ -10,7 +10,7 @@ use crate::platform::literal_name;
 use crate::tree::folder_of;
 use crate::yaml_tree::Node;
 use std::collections::HashMap;
-use vaultquake_model::platform::Applier;
+use vaultquake_rehearsal_model::platform::Applier;
 
 /// A longer value is no setting, and is not put in.
 const VARIABLE_MAX: usize = 4096;

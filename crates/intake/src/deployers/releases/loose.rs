@@ -13,7 +13,7 @@ use std::collections::HashSet;
 use std::path::PathBuf;
 use vaultquake_input::client_path::is_in;
 use vaultquake_model::Product;
-use vaultquake_model::platform::{Applier, HelmRelease};
+use vaultquake_rehearsal_model::platform::{Applier, HelmRelease};
 
 const TOP_KEYS: [&str; 8] =
     ["global", "server", "injector", "ui", "csi", "serverTelemetry", "snapshotAgent", "extraObjects"];

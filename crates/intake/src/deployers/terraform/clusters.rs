@@ -11,7 +11,7 @@ use crate::platform::literal_name;
 use crate::terraform::Stack;
 use crate::{ImmutableField, Located, Tree};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::platform::{Platform, ScalingGroup};
+use vaultquake_rehearsal_model::platform::{Platform, ScalingGroup};
 
 /// How the lines begin that are the same on all nodes of a cluster.
 const IDENTITY: [&str; 7] =

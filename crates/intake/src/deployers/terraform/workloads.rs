@@ -9,7 +9,7 @@ use crate::yaml_tree::{self, Node};
 use crate::{Fact, FileRole, Tree};
 use std::path::Path;
 use vaultquake_model::Product;
-use vaultquake_model::platform::{self, Applier, Platform};
+use vaultquake_rehearsal_model::platform::{self, Applier, Platform};
 
 const HIDDEN: &str = "some values of the release cannot be evaluated";
 

@@ -14,8 +14,9 @@ use crate::verdict::findings::listed;
 use jiff::Timestamp;
 use std::collections::{BTreeSet, HashMap};
 use vaultquake_auditlog::{CredentialUse, Fingerprint, LoginCertificate, Occurrences};
-use vaultquake_model::EndingUsage::{InUse, Past, ShortLived, Unknown};
-use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::EndingUsage::{InUse, Past, ShortLived, Unknown};
+use vaultquake_rehearsal_model::{EndingCause, EndingUsage};
 use x509_parser::num_bigint::BigUint;
 
 pub async fn find(search: &Search<'_>, issuers: &[Certificate]) {

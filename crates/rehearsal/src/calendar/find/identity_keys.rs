@@ -10,10 +10,10 @@ use crate::replay::read_access_config::Mount;
 use crate::replay::request::strings;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use serde_json::Value;
-use vaultquake_model::EndingCause::Rotation;
 use vaultquake_model::EndingKind::Key;
-use vaultquake_model::EndingUsage::Configured;
-use vaultquake_model::utc_date;
+use vaultquake_rehearsal_model::EndingCause::Rotation;
+use vaultquake_rehearsal_model::EndingUsage::Configured;
+use vaultquake_rehearsal_model::utc_date;
 use x509_parser::pem::parse_x509_pem;
 
 struct Verifier<'v> {

@@ -8,10 +8,11 @@ use crate::calendar::time::{DAY, HOUR, MINUTE, after};
 use jiff::{SignedDuration, Timestamp};
 use std::collections::HashSet;
 use vaultquake_auditlog::Fingerprint;
-use vaultquake_model::EndingUsage::{
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::EndingUsage::{
     Ambiguous, InUse, Interactive, Reissued, Renewed, ShortLived, Unknown, Unused,
 };
-use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
+use vaultquake_rehearsal_model::{EndingCause, EndingUsage};
 
 /// Returns the paths of the roles whose tokens are in use.
 pub fn find(search: &Search, leases: Vec<Lease>) -> HashSet<String> {

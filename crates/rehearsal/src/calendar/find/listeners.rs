@@ -9,8 +9,8 @@ use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 use vaultquake_input::{read_server_config, typed_stanzas};
 use vaultquake_model::EndingKind::Listener;
-use vaultquake_model::EndingUsage::Configured;
 use vaultquake_model::error::Result;
+use vaultquake_rehearsal_model::EndingUsage::Configured;
 
 const FILE_BYTES_MAX: u64 = 4 << 20;
 

@@ -22,7 +22,7 @@ use search::Search;
 use std::time::Instant;
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
-use vaultquake_model::{CalendarGap, CalendarScope};
+use vaultquake_rehearsal_model::{CalendarGap, CalendarScope};
 
 /// Plugins in which nothing ends but what is searched for.
 const SELF_CONTAINED: &str =

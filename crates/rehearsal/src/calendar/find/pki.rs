@@ -11,8 +11,9 @@ use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_auditlog::{Fingerprint, PathUse};
-use vaultquake_model::EndingUsage::{Configured, InUse, Past, Replaced, Unknown, Unused};
-use vaultquake_model::{EndingCause, EndingKind, EndingUsage};
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::EndingUsage::{Configured, InUse, Past, Replaced, Unknown, Unused};
+use vaultquake_rehearsal_model::{EndingCause, EndingUsage};
 
 const CHECKED_BY_PEERS: &str = "the peers of your clients check it, not the server";
 

@@ -9,9 +9,9 @@ use crate::replay::read_access_config::Mount;
 use crate::replay::request::{Operation, Request};
 use jiff::Timestamp;
 use serde_json::Value;
-use vaultquake_model::EndingCause::Rotation;
 use vaultquake_model::EndingKind::{Key, StaticRole};
-use vaultquake_model::EndingUsage::{InUse, KeepsVersions, Reissued, ShortLived, Unknown};
+use vaultquake_rehearsal_model::EndingCause::Rotation;
+use vaultquake_rehearsal_model::EndingUsage::{InUse, KeepsVersions, Reissued, ShortLived, Unknown};
 
 pub async fn find(search: &Search<'_>) {
     for mount in search.survey.mounts.values().filter(|mount| !mount.is_auth) {

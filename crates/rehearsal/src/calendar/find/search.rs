@@ -21,10 +21,8 @@ use vaultquake_auditlog::{
 };
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_model::error::Result;
-use vaultquake_model::{
-    CalendarGap, CalendarScope, EndingCause, EndingKind, EndingUsage, Gap, TtlLimit, Verdict, counted,
-    thousands,
-};
+use vaultquake_model::{EndingKind, Verdict, counted, thousands};
+use vaultquake_rehearsal_model::{CalendarGap, CalendarScope, EndingCause, EndingUsage, Gap, TtlLimit};
 
 pub struct Search<'s> {
     pub server: &'s Server,

@@ -21,8 +21,9 @@ use std::collections::{HashMap, HashSet};
 use std::rc::Rc;
 use vaultquake_auditlog::{CredentialUse, Fingerprint};
 use vaultquake_cluster::bootstrap::Progress;
-use vaultquake_model::EndingUsage::{Ambiguous, InUse, Presumed, ShortLived, Unknown, Unused};
-use vaultquake_model::{EndingCause, EndingKind};
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::EndingCause;
+use vaultquake_rehearsal_model::EndingUsage::{Ambiguous, InUse, Presumed, ShortLived, Unknown, Unused};
 
 struct SecretId<'l> {
     store_key: String,

@@ -6,8 +6,9 @@ use crate::calendar::time::{HOUR, timestamp};
 use crate::replay::compared_server::for_each;
 use jiff::Timestamp;
 use serde_json::Value;
-use vaultquake_model::EndingUsage::{self, InUse, Reissued};
-use vaultquake_model::{EndingCause, EndingKind};
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::EndingCause;
+use vaultquake_rehearsal_model::EndingUsage::{self, InUse, Reissued};
 
 pub async fn find(search: &Search<'_>) {
     for mount in search.survey.mounts.values().filter(|mount| mount.is_versioned) {

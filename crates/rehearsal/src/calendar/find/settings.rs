@@ -7,8 +7,9 @@ use crate::calendar::time::unix_time;
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine};
 use jiff::Timestamp;
 use serde_json::Value;
-use vaultquake_model::EndingUsage::Configured;
-use vaultquake_model::{EndingCause, EndingKind};
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::EndingCause;
+use vaultquake_rehearsal_model::EndingUsage::Configured;
 
 /// Reads the store, because the API hides credentials.
 pub async fn find(search: &Search<'_>) {

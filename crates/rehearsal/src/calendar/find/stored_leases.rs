@@ -18,7 +18,8 @@ use std::collections::HashMap;
 use std::rc::Rc;
 use vaultquake_auditlog::{Fingerprint, Identity};
 use vaultquake_cluster::bootstrap::Progress;
-use vaultquake_model::{EndingKind, TtlLimit};
+use vaultquake_model::EndingKind;
+use vaultquake_rehearsal_model::TtlLimit;
 
 /// The leases that were valid when the snapshot was taken, and that expire. Also gives the search the names
 /// of the clients.

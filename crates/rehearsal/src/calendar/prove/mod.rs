@@ -22,8 +22,9 @@ use std::time::Duration;
 use trial::{Outcome, Trial};
 use vaultquake_cluster::bootstrap::Progress;
 use vaultquake_cluster::bootstrap::restore::first_end;
+use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Error, Result};
-use vaultquake_model::{EndingProof, bail, utc_date};
+use vaultquake_rehearsal_model::{EndingProof, utc_date};
 
 const TRIALS_MAX: usize = 1000;
 /// For all proofs, with their preparation.

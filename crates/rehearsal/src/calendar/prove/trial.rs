@@ -11,7 +11,7 @@ use serde_json::json;
 use std::cell::Cell;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
-use vaultquake_model::ResponseSeen;
+use vaultquake_rehearsal_model::ResponseSeen;
 
 /// Servers revoke children and tidy secret ids in the background.
 const ENDS_WITHIN: Duration = Duration::from_secs(20);

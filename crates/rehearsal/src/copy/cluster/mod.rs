@@ -16,6 +16,7 @@ use super::seal;
 use super::secret_scan::find_leak;
 use super::truncate_audit::keep_audit_short;
 use crate::inventory::collect::{self, Options};
+use crate::kms::{CopySeal, KmsOpen};
 use jiff::Timestamp;
 use serde_json::Value;
 use std::io;
@@ -28,12 +29,13 @@ use vaultquake_cluster::backend::process::{ProcessCluster, StartGuard};
 use vaultquake_cluster::backend::{Cluster, ClusterError, Credentials, Node, active_node};
 use vaultquake_cluster::bootstrap::restore::{OPENS_WITHIN, first_end};
 use vaultquake_cluster::bootstrap::{BootstrapError, Formed, Progress, find_ours, remove};
-use vaultquake_cluster::sandbox::{CopySeal, KmsOpen, sealed_off};
+use vaultquake_cluster::sandbox::sealed_off;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{
-    Aborted, Cause, CopyFacts, CopyServer, CopyStage, Inventory, IsolationProof, KmsOpening, LogGroup,
-    LogLevel, NodeId, RollbackResult, ServerTuning, SnapshotFacts, StageLogs,
+use vaultquake_model::{Inventory, NodeId, ServerTuning};
+use vaultquake_rehearsal_model::{
+    Aborted, Cause, CopyFacts, CopyServer, CopyStage, IsolationProof, KmsOpening, LogGroup, LogLevel,
+    RollbackResult, SnapshotFacts, StageLogs,
 };
 use vaultquake_run::snapshot_copy::Joining;
 

@@ -24,9 +24,8 @@ use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{blocking, copy_below};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{
-    CopyStage, CopyStep, Inventory, RollbackResult, Scenario, Server, ServerTuning, bail,
-};
+use vaultquake_model::{Inventory, Scenario, Server, ServerTuning, bail};
+use vaultquake_rehearsal_model::{CopyStage, CopyStep, RollbackResult};
 
 const WAY_BACK_WITHIN: Duration = Duration::from_secs(5 * 60);
 

@@ -153,7 +153,7 @@ async fn in_a_large_response_only_a_setting_that_is_gone_is_reported() {
         });
         Some(taken(&server.await, &options).await)
     };
-    let mut facts = vaultquake_model::testing::copy_facts();
+    let mut facts = vaultquake_rehearsal_model::testing::copy_facts();
     facts.before = with(json!({ "max_ttl": 60 }), 60).await;
     facts.control = None;
     facts.after = with(json!({ "added": true, "max_ttl": 60 }), 0).await;

@@ -1,7 +1,7 @@
 //! The meaning of messages that servers log when an upgrade breaks something. The texts of the messages come
 //! from the sources of Vault and OpenBao and from logs of real servers.
 
-use vaultquake_model::{CauseEffect, KnownCause};
+use vaultquake_rehearsal_model::{CauseEffect, KnownCause};
 
 struct Cause {
     id: &'static str,

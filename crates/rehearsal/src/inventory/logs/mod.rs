@@ -6,7 +6,7 @@ mod parse_line;
 use parse_line::{LogLine, general, general_logger, parsed};
 use std::collections::BTreeMap;
 use vaultquake_cluster::server_log::without_credentials;
-use vaultquake_model::{CopyStage, EgressAttempt, LogGroup, LogLevel};
+use vaultquake_rehearsal_model::{CopyStage, EgressAttempt, LogGroup, LogLevel};
 
 const EXAMPLE_CHARS_MAX: usize = 500;
 /// A server that logs more kinds of messages says nothing new with them.
@@ -112,7 +112,7 @@ fn shortened(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_model::CauseEffect;
+    use vaultquake_rehearsal_model::CauseEffect;
 
     const LOG: &str = "==> OpenBao server started! Log data will stream in below:\n2026-12-20T00:41:09.120Z [INFO]  core: \
          post-unseal setup starting\n2026-12-20T00:41:09.121Z [ERROR] core: failed to create mount entry: \

@@ -1,6 +1,6 @@
 //! One line of a server's log: its parts, and the same line without what varies and without credentials.
 
-use vaultquake_model::LogLevel;
+use vaultquake_rehearsal_model::LogLevel;
 
 pub struct LogLine<'l> {
     pub level: LogLevel,

@@ -2,8 +2,8 @@
 
 use super::setting::path_word;
 use super::{Action, Commands, Node, Setting, Side, list_nodes, move_store};
-use vaultquake_model::platform::ComposeProject;
 use vaultquake_model::shell_quote;
+use vaultquake_rehearsal_model::platform::ComposeProject;
 
 /// The name of the container into which a snapshot is restored.
 const ALONE: &str = "restoring-snapshot";

@@ -2,8 +2,8 @@
 
 use super::{Action, Commands, Node, Setting, Side, list_nodes, move_store};
 use crate::plan::script::{function, in_turn};
-use vaultquake_model::platform::{Applier, HelmRelease, StatefulSet};
 use vaultquake_model::{Version, repository_and_tag, shell_quote};
+use vaultquake_rehearsal_model::platform::{Applier, HelmRelease, StatefulSet};
 
 /// Argo CD and Flux look for a new commit every few minutes.
 const COMMIT_ARRIVES_S: u64 = 600;

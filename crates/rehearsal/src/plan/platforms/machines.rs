@@ -1,7 +1,8 @@
 //! Machines with SSH and systemd, which are upgraded in place or replaced by hand.
 
 use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side, list_nodes, move_store};
-use vaultquake_model::{UpgradeMethod, shell_quote};
+use vaultquake_model::shell_quote;
+use vaultquake_rehearsal_model::UpgradeMethod;
 
 /// The configuration that the unit of OpenBao's package reads.
 const OPENBAO_CONFIG: &str = "/etc/openbao/openbao.hcl";

@@ -9,8 +9,9 @@ mod setting;
 pub use setting::{Node, Setting, Side};
 
 use super::script::{Script, function, printed_done};
-use vaultquake_model::platform::Platform;
-use vaultquake_model::{PlanStep, shell_quote};
+use vaultquake_model::shell_quote;
+use vaultquake_rehearsal_model::PlanStep;
+use vaultquake_rehearsal_model::platform::Platform;
 
 /// `remove_peer ID`, for the platforms that replace machines.
 const REMOVE_PEER: &str = r#"remove_peer() { on "$(leader)" operator raft remove-peer "$1"; }"#;

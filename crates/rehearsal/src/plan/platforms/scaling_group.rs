@@ -7,7 +7,7 @@
 use super::setting::path_word;
 use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side};
 use crate::plan::script::{function, if_then, in_turn};
-use vaultquake_model::platform::ScalingGroup;
+use vaultquake_rehearsal_model::platform::ScalingGroup;
 
 /// Each of these can end a machine.
 const PROCESSES: &str = "AlarmNotification AZRebalance InstanceRefresh ReplaceUnhealthy ScheduledActions";

@@ -2,8 +2,9 @@
 
 use crate::plan::script::{Variables, function};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::platform::{Platform, VersionLines};
-use vaultquake_model::{CopyServer, PlannedCluster, PlannedNode, Product, UpgradeMethod, shell_quote};
+use vaultquake_model::{PlannedNode, Product, shell_quote};
+use vaultquake_rehearsal_model::platform::{Platform, VersionLines};
+use vaultquake_rehearsal_model::{CopyServer, PlannedCluster, UpgradeMethod};
 
 /// The shortest time for which a check waits for a node.
 const WAIT_MIN_S: u64 = 120;

@@ -8,8 +8,9 @@ use crate::replay::policy_parser::covers;
 use crate::replay::read_access_config::Mount;
 use crate::replay::request::{filled, strings};
 use serde_json::Value;
-use vaultquake_model::ImpactKind::{Gained, Inferred, MayGain, Undecided};
-use vaultquake_model::{Edit, Impact, Phrase, fits_glob, is_restriction};
+use vaultquake_model::{fits_glob, is_restriction};
+use vaultquake_rehearsal_model::ImpactKind::{Gained, Inferred, MayGain, Undecided};
+use vaultquake_rehearsal_model::{Edit, Impact, Phrase};
 
 pub const NEW: &str = "It is new, and no access by it to what existed was found";
 /// The folders in which engines hand out what a role describes.

@@ -14,8 +14,8 @@ use crate::replay::request_order::secret_of;
 use crate::replay::request_plan::Plan;
 use crate::replay::response::Outcome::Denied;
 use crate::replay::response::Response;
-use vaultquake_model::ImpactKind::{MayGain, Undecided};
-use vaultquake_model::{ChangeFacts, ClientFacts, Edit, Impact, Phrase};
+use vaultquake_rehearsal_model::ImpactKind::{MayGain, Undecided};
+use vaultquake_rehearsal_model::{ChangeFacts, ClientFacts, Edit, Impact, Phrase};
 
 pub struct Causes<'c> {
     change: &'c Change,

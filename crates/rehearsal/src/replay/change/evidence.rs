@@ -6,7 +6,7 @@ use crate::replay::client_identity::Client;
 use crate::replay::policy_parser::{covers, literal_prefix};
 use crate::replay::policy_requests::Rules;
 use std::collections::BTreeSet;
-use vaultquake_model::RuleName;
+use vaultquake_rehearsal_model::RuleName;
 
 pub struct Evidence<'e> {
     pub change: &'e Change,

@@ -8,8 +8,9 @@ use crate::replay::read_access_config::Role;
 use crate::replay::request_order::secret_of;
 use serde_json::Value;
 use std::collections::BTreeSet;
-use vaultquake_model::ImpactKind::{Gained, MayGain};
-use vaultquake_model::{Described, Difference, Edit, Effect, Phrase, SettingChange};
+use vaultquake_model::Effect;
+use vaultquake_rehearsal_model::ImpactKind::{Gained, MayGain};
+use vaultquake_rehearsal_model::{Described, Difference, Edit, Phrase, SettingChange};
 
 impl Evidence<'_> {
     /// Access to what the change creates is no gain. Neither is that of a newcomer to an empty folder, and a

@@ -15,8 +15,8 @@ use crate::replay::read_access_config::{Mount, Survey};
 use crate::replay::request::{strings, text};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused};
-use vaultquake_model::{Edit, Impact, Phrase, SettingChange, SettingValue};
+use vaultquake_rehearsal_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused};
+use vaultquake_rehearsal_model::{Edit, Impact, Phrase, SettingChange, SettingValue};
 
 const OTHER_OUTPUT: &str = "The same input gets another HMAC or convergent ciphertext, so a client that searches by \
                             it finds nothing, unless it sends `key_version`";

@@ -12,7 +12,9 @@ use crate::replay::policy_requests::Rules;
 use crate::replay::read_access_config::{Mount, Policy, Role, Survey};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use vaultquake_model::ImpactKind::{self, Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused};
+use vaultquake_rehearsal_model::ImpactKind::{
+    self, Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused,
+};
 
 const ROLE: &str = "auth/approle/role/shop";
 

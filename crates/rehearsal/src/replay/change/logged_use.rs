@@ -12,8 +12,8 @@ use serde_json::Value;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, VecDeque};
 use vaultquake_auditlog::{self as auditlog, LoggedOutcome, Observation, Observations};
-use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, Undecided};
-use vaultquake_model::{ClientName, Impact, describe_lifetime};
+use vaultquake_rehearsal_model::ImpactKind::{Gained, Inferred, Lost, Undecided};
+use vaultquake_rehearsal_model::{ClientName, Impact, describe_lifetime};
 
 const SECOND_US: i64 = 1_000_000;
 /// A longer silence is taken for missing files.

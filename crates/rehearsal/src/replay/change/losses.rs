@@ -10,8 +10,9 @@ use crate::replay::client_identity::Client;
 use crate::replay::policy_parser::covers;
 use crate::replay::request::Operation;
 use std::collections::BTreeSet;
-use vaultquake_model::ImpactKind::{Lost, Undecided, Unused};
-use vaultquake_model::{Difference, Edit, Effect, Impact};
+use vaultquake_model::Effect;
+use vaultquake_rehearsal_model::ImpactKind::{Lost, Undecided, Unused};
+use vaultquake_rehearsal_model::{Difference, Edit, Impact};
 
 /// The client and the path of each logged request that the unchanged copy did not repeat as it was sent.
 pub type Unproven = BTreeSet<(usize, String)>;

@@ -5,8 +5,9 @@ use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_cluster::machine::Sha256;
 use vaultquake_input::is_token;
-use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Undecided};
-use vaultquake_model::{Impact, SettingChange, SettingValue, describe_lifetime, fits_glob, is_restriction};
+use vaultquake_model::{fits_glob, is_restriction};
+use vaultquake_rehearsal_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Undecided};
+use vaultquake_rehearsal_model::{Impact, SettingChange, SettingValue, describe_lifetime};
 
 /// A longer word may be an encoded credential.
 const WORD_CHARS_MAX: usize = 200;

@@ -12,7 +12,7 @@ use crate::replay::request::{FROM_BEFORE, MADE_UP, Operation, Purpose, Request, 
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound::{Excluded, Included, Unbounded};
-use vaultquake_model::Gap;
+use vaultquake_rehearsal_model::Gap;
 
 /// The paths of a versioned secret, besides `metadata`.
 const OF_A_VERSION: [&str; 5] = ["data", "subkeys", "delete", "undelete", "destroy"];

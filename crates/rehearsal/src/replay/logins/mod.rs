@@ -21,8 +21,8 @@ use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, Ipv4Addr};
 use vaultquake_cluster::services::Kubernetes;
-use vaultquake_model::Gap;
 use vaultquake_model::error::Result;
+use vaultquake_rehearsal_model::Gap;
 
 /// Hashing a password takes a server a tenth of a second, and each user needs nine.
 const PASSWORDS_MAX: usize = 200;

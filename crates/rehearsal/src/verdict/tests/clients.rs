@@ -3,8 +3,9 @@
 use super::super::judge_rehearsal;
 use super::decisive;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::testing::{client_facts, copy_facts, lost_access};
 use vaultquake_model::*;
+use vaultquake_rehearsal_model::testing::{client_facts, copy_facts, lost_access};
+use vaultquake_rehearsal_model::*;
 
 fn of_clients(seen: &RehearsalFacts, accepted: &[Accepted]) -> RehearsalReport {
     sheet(&copy_facts(), seen, accepted)

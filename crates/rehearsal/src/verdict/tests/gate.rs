@@ -1,10 +1,11 @@
 //! The three lists of a change, and which of them fail the job.
 
 use super::super::judge_rehearsal;
-use vaultquake_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::testing::{client_facts, copy_facts, lost_access};
 use vaultquake_model::*;
+use vaultquake_rehearsal_model::ImpactKind::{Gained, Inferred, Lost, MayGain, Tried, Undecided, Unused};
+use vaultquake_rehearsal_model::testing::{client_facts, copy_facts, lost_access};
+use vaultquake_rehearsal_model::*;
 
 const BREAKS: Gate = Gate { breaks: true, gains: false, undecided: false };
 

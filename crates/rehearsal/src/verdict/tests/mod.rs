@@ -5,10 +5,9 @@ mod gate;
 mod upgrade_plan;
 
 use super::*;
-use vaultquake_model::testing::{copy_facts, moved_copy};
-use vaultquake_model::{
-    Aborted, Cause, CopyStage, CutList, Inventory, IsolationProof, ResourceKind, RollbackResult, ThingState,
-};
+use vaultquake_model::{CutList, Inventory, ResourceKind, ThingState};
+use vaultquake_rehearsal_model::testing::{copy_facts, moved_copy};
+use vaultquake_rehearsal_model::{Aborted, Cause, CopyStage, IsolationProof, RollbackResult};
 
 fn decisive(report: &UpgradeReport) -> Vec<&str> {
     let findings = report.findings.iter().filter(|finding| finding.verdict != Verdict::Pass);
@@ -160,7 +159,10 @@ fn a_node_that_nobody_waited_for_is_no_failure() {
 fn a_step_that_left_the_old_version_in_an_undecided_run_is_no_failure() {
     let mut facts = copy_facts();
     facts.after = None;
-    facts.load = Some(vaultquake_model::CopyLoad { verdict: Verdict::Inconclusive, said: "overload".into() });
+    facts.load = Some(vaultquake_rehearsal_model::CopyLoad {
+        verdict: Verdict::Inconclusive,
+        said: "overload".into(),
+    });
     let step = facts.steps.last_mut().unwrap();
     step.back_ms = None;
     step.to = step.from.clone();

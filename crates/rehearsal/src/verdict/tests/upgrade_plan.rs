@@ -2,8 +2,9 @@
 
 use super::super::judge_rehearsal;
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::testing::{client_facts, copy_facts, lost_access};
 use vaultquake_model::*;
+use vaultquake_rehearsal_model::testing::{client_facts, copy_facts, lost_access};
+use vaultquake_rehearsal_model::*;
 
 fn planned(hide_paths: bool, edit: impl Fn(&mut Procedure)) -> RehearsalReport {
     let turn = |led| NodeTurn {
