@@ -16,7 +16,6 @@ pub(crate) mod hosts;
 pub(crate) mod membership;
 pub(crate) mod objective;
 pub(crate) mod phase;
-pub(crate) mod planned_node;
 pub(crate) mod program;
 pub(crate) mod promql;
 pub(crate) mod provenance;
