@@ -103,9 +103,9 @@ pub async fn start(
         cluster.nodes().first().and_then(|first| cluster.store(&first.id))
     };
     let quick = store.and_then(|store| QuickStart::apply(&store.data.with_file_name(node_config::FILE)));
-    let formed =
-        bootstrap::form_from(cluster, &blueprint.seal, cluster.ca_file(), options.saved, quick, progress)
-            .await?;
+    let formation =
+        bootstrap::Formation { cluster, seal: &blueprint.seal, ca_file: cluster.ca_file(), progress };
+    let formed = formation.form(options.saved, quick).await?;
     if let Some(on_formed) = options.on_formed {
         on_formed(&formed);
     }

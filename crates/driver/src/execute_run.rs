@@ -60,16 +60,23 @@ impl From<String> for HarnessError {
     }
 }
 
-/// With `snapshot`, the run is on a copy of it.
+/// What the runs of one command have in common.
+#[derive(Clone, Copy)]
+pub struct Invocation<'i> {
+    pub options: &'i RunOptions,
+    /// With a snapshot, each run is on a copy of it.
+    pub snapshot: Option<&'i dyn SnapshotSandbox>,
+    pub terminal: &'i Arc<Console>,
+}
+
 pub fn execute_run(
-    options: &RunOptions,
+    invocation: Invocation,
     job: &Job,
     target: &ServerUnderTest,
-    snapshot: Option<&dyn SnapshotSandbox>,
-    terminal: &Arc<Console>,
     siblings: &ParallelRuns,
     stop: &Stop,
 ) -> RunOutcome {
+    let Invocation { options, snapshot, terminal } = invocation;
     let Job { planned, seed, .. } = *job;
     let scenario = &planned.scenario.name;
     let name = match (siblings.at_most(), options.repeat) {
@@ -156,7 +163,7 @@ pub fn execute_run(
         lines.finish();
         let _ = std::fs::remove_dir_all(folder.root());
         let job = Job { planned: &planned, ..*job };
-        return execute_run(options, &job, target, snapshot, terminal, siblings, stop);
+        return execute_run(invocation, &job, target, siblings, stop);
     }
     let judged = judge_with_details(&folder);
     let with_folder = |text: &str| format!("{text}\n  files of the run: {}", folder.root().display());

@@ -3,7 +3,7 @@
 use crate::client_programs::{SearchPath, find_programs};
 use crate::cluster_description::ClusterDescription;
 use crate::error::CommandError;
-use crate::execute_run::{HarnessError, RunOutcome, execute_run};
+use crate::execute_run::{HarnessError, Invocation, RunOutcome, execute_run};
 use crate::file_records::FileRecords;
 use crate::load_scenarios::load_scenarios;
 use crate::options::{RunOptions, ServerChoice};
@@ -90,8 +90,9 @@ impl Laboratory {
         planned.use_twin(twin)?;
         crate::storage::check_consul(&planned.scenario, &self.target)?;
         find_programs(&mut planned.scenario, self.target.program.as_deref(), &SearchPath::of_this_machine())?;
-        let job = Job { place: 0, planned: &planned, seed };
-        match execute_run(&self.options, &job, &self.target, None, &Console::silent(), siblings, stop) {
+        let job = Job { position: 0, planned: &planned, seed };
+        let invocation = Invocation { options: &self.options, snapshot: None, terminal: &Console::silent() };
+        match execute_run(invocation, &job, &self.target, siblings, stop) {
             // A run in which the harness failed is still reported if it found a violation.
             RunOutcome::Judged { harness_failed: Some(reason), result, .. }
                 if result.invariants.iter().all(|row| row.violations.is_empty()) =>

@@ -15,7 +15,7 @@ use std::sync::Mutex;
 #[derive(Clone, Copy)]
 pub struct Job<'a> {
     /// Position in the order in which the scenarios were found.
-    pub place: usize,
+    pub position: usize,
     pub planned: &'a LoadedScenario,
     pub seed: u64,
 }
@@ -33,7 +33,7 @@ pub fn jobs(planned: &[LoadedScenario], repeat: u16, first_seed: u64) -> Vec<Job
         let first_seed = planned.scenario.seed.unwrap_or(first_seed);
         (0..u64::from(repeat)).map(move |repetition| (planned, first_seed.saturating_add(repetition)))
     });
-    jobs.enumerate().map(|(index, (planned, seed))| Job { place: index, planned, seed }).collect()
+    jobs.enumerate().map(|(position, (planned, seed))| Job { position, planned, seed }).collect()
 }
 
 /// All jobs in one round, one after the other. If several may run in parallel, the scenarios that judge
@@ -60,7 +60,7 @@ impl<'a> Round<'a> {
                 let next = waiting.lock().unwrap().pop_front();
                 let Some(job) = next else { return };
                 match work(job) {
-                    Some(response) => done.lock().unwrap().push((job.place, response)),
+                    Some(response) => done.lock().unwrap().push((job.position, response)),
                     None => waiting.lock().unwrap().clear(),
                 }
             }
@@ -100,7 +100,7 @@ mod tests {
     }
 
     fn indices(rounds: &[Round]) -> Vec<(u16, Vec<(usize, u64)>)> {
-        let of = |round: &Round| round.jobs.iter().map(|job| (job.place, job.seed)).collect();
+        let of = |round: &Round| round.jobs.iter().map(|job| (job.position, job.seed)).collect();
         rounds.iter().map(|round| (round.at_once, of(round))).collect()
     }
 
@@ -124,11 +124,11 @@ mod tests {
         let both = Barrier::new(2);
         let mut done = round.run_all(|job| {
             both.wait();
-            Some(job.place)
+            Some(job.position)
         });
         done.sort();
         assert_eq!(done, [(0, 0), (1, 1), (2, 2), (3, 3)]);
         let round = rounds(jobs(&all, 1, 1), 1).remove(0);
-        assert_eq!(round.run_all(|job| (job.place < 2).then_some(())), [(0, ()), (1, ())]);
+        assert_eq!(round.run_all(|job| (job.position < 2).then_some(())), [(0, ()), (1, ())]);
     }
 }

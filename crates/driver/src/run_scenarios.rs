@@ -3,7 +3,7 @@
 use crate::accept_file::AcceptFile;
 use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};
-use crate::execute_run::{RunOutcome, execute_run};
+use crate::execute_run::{Invocation, RunOutcome, execute_run};
 use crate::exit::Exit;
 use crate::frontend::{errln, outln, wants_colour};
 use crate::interrupts::Interrupts;
@@ -15,13 +15,12 @@ use crate::resolve_server::resolve_server;
 use crate::resolve_twin::resolve_twin;
 use crate::server_under_test::ServerUnderTest;
 use crate::show_plan::RunPlan;
-use crate::snapshot_sandbox::SnapshotSandbox;
 use crate::twin_of_run::TwinOfRun;
 use crate::upgrade_versions::resolve_versions;
 use crate::writable_folders::check_out;
 use crate::{storage, suite};
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex};
+use std::sync::Mutex;
 use vaultquake_judge::compare;
 use vaultquake_model::error::Result;
 use vaultquake_model::{RunResult, Scenario, SuiteBackend, bail};
@@ -29,7 +28,7 @@ use vaultquake_report as report;
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, Stop, place_clients_in_pods, pod_command};
 use vaultquake_scenario::estimated_duration;
 
-/// Runs the scenarios or the suite of `args`, whose paths must be resolved. Kubernetes has a `run` of its
+/// Runs the scenarios or the suite of `options`, whose paths must be resolved. Kubernetes has a `run` of its
 /// own.
 pub fn run(options: &RunOptions) -> Exit {
     if let Some(exit) = suite::run(options) {
@@ -74,7 +73,9 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     for planned in &mut planned {
         options.application.apply(&mut planned.scenario).map_err(usage)?;
         // A schedule from the file would replay the run without the application.
-        planned.source.take_if(|_| options.application.app.is_some());
+        if options.application.app.is_some() {
+            planned.source = None;
+        }
         storage::apply(options, &mut planned.scenario, &mut |text| terminal.line(text)).map_err(usage)?;
     }
     let backend =
@@ -97,8 +98,8 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs.unwrap_or(1));
     warn_of_too_many(&rounds, &terminal);
     let _lock = terminal.lock_machine()?;
-    let Some(ended) = run_rounds(options, &rounds, &servers, snapshot.as_deref(), &terminal, &interrupts)
-    else {
+    let invocation = Invocation { options, snapshot: snapshot.as_deref(), terminal: &terminal };
+    let Some(ended) = run_rounds(invocation, &rounds, &servers, &interrupts) else {
         return Ok(Exit::Interrupted);
     };
     let (results, mut exits): (Vec<_>, Vec<_>) = ended.into_iter().unzip();
@@ -230,11 +231,9 @@ fn find_requirements(
 
 /// The result and the exit code of each run, in the order of the jobs. `None` after a signal.
 fn run_rounds(
-    options: &RunOptions,
+    invocation: Invocation,
     rounds: &[Round],
     servers: &Servers,
-    snapshot: Option<&dyn SnapshotSandbox>,
-    terminal: &Arc<Console>,
     interrupts: &Interrupts,
 ) -> Option<Vec<(Option<RunResult>, Exit)>> {
     let unsupported = Mutex::new(BTreeSet::new());
@@ -250,7 +249,7 @@ fn run_rounds(
             let stop = Stop::default();
             let _registered = interrupts.register(&stop)?;
             let target = servers.for_scenario(&job.planned.scenario);
-            Some(match execute_run(options, job, target, snapshot, terminal, &siblings, &stop) {
+            Some(match execute_run(invocation, job, target, &siblings, &stop) {
                 RunOutcome::Judged { result, exit, .. } => Some((Some(*result), exit)),
                 RunOutcome::HarnessError(_) | RunOutcome::FileFailed(..) => Some((None, Exit::Trouble)),
                 RunOutcome::WrongKeys(_) => Some((None, Exit::Usage)),
@@ -258,7 +257,7 @@ fn run_rounds(
                 // every seed.
                 RunOutcome::Unsupported(reason) => {
                     if unsupported.lock().unwrap().insert(path.clone()) {
-                        terminal.line(&format!("{}: {reason}", job.planned.scenario.name));
+                        invocation.terminal.line(&format!("{}: {reason}", job.planned.scenario.name));
                     }
                     None
                 }
@@ -351,10 +350,12 @@ fn untagged(options: &RunOptions, tag: &str) -> String {
     }
 }
 
-/// What the passes above leave out. Without any result, the error says it.
+/// The line that counts the runs without a verdict. If no run has one, an error says so instead.
 fn unjudged_runs(requested: usize, judged: usize) -> Option<String> {
-    let line = || format!("skipped or not judged: {} of {requested} runs; see above", requested - judged);
-    (1..requested).contains(&judged).then(line)
+    if judged == 0 || judged >= requested {
+        return None;
+    }
+    Some(format!("skipped or not judged: {} of {requested} runs; see above", requested - judged))
 }
 
 #[cfg(test)]

@@ -40,10 +40,10 @@ pub use generate_root::make_root_token;
 pub use identities::{Identities, remove_identities};
 pub use node_health::{HEALTH_CHECK, NodeHealth, wait_for_redundancy, wait_until_healthy};
 pub use quick_start::QuickStart;
-pub(crate) use raft_init::form_from;
+pub(crate) use raft_init::Formation;
 pub use raft_init::{
-    Formed, Suffrage, activate, describe_joins, form, form_running, initialise_quickly, join, join_as,
-    join_within, joins_by_itself,
+    Formed, Leader, Suffrage, activate, describe_joins, form, form_running, initialise_quickly, join,
+    join_as, join_within, joins_by_itself,
 };
 pub use resource_log::{CreatedResource, ResourceLog, find_ours, is_ours, made_file, prefix_of, remove};
 pub use store_cache::SavedState;

@@ -52,7 +52,7 @@ pub fn describe_joins(joined: usize, non_voters: usize) -> String {
 /// The first election alone takes 10 s at the server's default timing.
 const INIT_WITHIN: Duration = Duration::from_secs(60);
 /// The time between two requests of a node to join.
-const ASK_AGAIN: Duration = Duration::from_millis(500);
+const RETRY_AFTER: Duration = Duration::from_millis(500);
 const JOIN_WITHIN: Duration = Duration::from_secs(60);
 const VOTERS_WITHIN: Duration = Duration::from_secs(90);
 /// For each step with a filled store, which a node reads when it starts and copies when it joins.
@@ -69,130 +69,138 @@ pub async fn form(
     saved: Option<&SavedState>,
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
-    form_from(cluster, seal, ca_file, saved, None, progress).await
+    Formation { cluster, seal, ca_file, progress }.form(saved, None).await
 }
 
-/// The same, with a quick start that has been applied to the first node.
-pub(crate) async fn form_from(
-    cluster: &dyn Cluster,
-    seal: &Seal,
-    ca_file: Option<&Path>,
-    saved: Option<&SavedState>,
-    quick: Option<QuickStart>,
-    progress: &dyn Progress,
-) -> Result<Formed, BootstrapError> {
-    if cluster.storage().is_some() {
-        return form_on_shared_storage(cluster, seal, progress).await;
-    }
-    let saved = saved.zip(cluster.nodes().first().and_then(|first| cluster.store(&first.id)));
-    let reused = match &saved {
-        Some((saved, store)) if saved.exists() => {
-            let began = Instant::now();
-            tracing::info!("restoring the saved storage of {}", store.node);
-            let access = saved.restore(store).await?;
-            progress.step(&format!("start {} with saved storage", store.node), began.elapsed());
-            Some(access)
-        }
-        _ => None,
-    };
-    let reused_state = reused.is_some();
-    let formed = form_with(cluster, seal, ca_file, saved.as_ref(), reused, quick, progress).await;
-    match (&formed, &saved) {
-        (Err(error), Some((saved, _))) if reused_state && saved.is_filled() => {
-            let hint =
-                "the first node had started with a filled store, which `vaultquake clean --stores` removes";
-            Err(BootstrapError::Unexpected(format!("{error}; {hint}")))
-        }
-        (Err(error), Some((saved, _))) if reused_state => {
-            saved.remove();
-            let hint = "the first node had started with saved storage, which was removed: try again";
-            Err(BootstrapError::Unexpected(format!("{error}; {hint}")))
-        }
-        _ => formed.map(|formed| Formed { reused_state, ..formed }),
-    }
+/// What all steps of forming a cluster need.
+#[derive(Clone, Copy)]
+pub(crate) struct Formation<'f> {
+    pub cluster: &'f dyn Cluster,
+    pub seal: &'f Seal,
+    pub ca_file: Option<&'f Path>,
+    pub progress: &'f dyn Progress,
 }
 
-/// Nodes that share their storage need not join. The others start once the first node leads, so that none of
-/// them wins the lock or creates tables at the same time.
-async fn form_on_shared_storage(
-    cluster: &dyn Cluster,
-    seal: &Seal,
-    progress: &dyn Progress,
-) -> Result<Formed, BootstrapError> {
-    let (first, others) = cluster.nodes().split_first().ok_or_else(no_node)?;
-    cluster.start(&first.id).await?;
-    let access = initialise(first, seal, progress).await?;
-    let began = Instant::now();
-    let leader = Client::new(&first.endpoint)?;
-    unseal(&leader, &access, INIT_WITHIN).await?;
-    wait_until_active(&leader, INIT_WITHIN).await?;
-    progress.step(&format!("unseal {}", first.id), began.elapsed());
-
-    let began = Instant::now();
-    let standbys = others.iter().map(|node| async {
-        cluster.start(&node.id).await?;
-        unseal(&Client::new(&node.endpoint)?, &access, INIT_WITHIN).await
-    });
-    try_join_all(standbys).await?;
-    wait_until_healthy(cluster, &leader, &access.root_token, VOTERS_WITHIN).await?;
-    progress.step(&format!("start and unseal {} standbys", others.len()), began.elapsed());
-    Ok(Formed { access, joins: Vec::new(), ready_at: Instant::now(), reused_state: false })
-}
-
-async fn form_with(
-    cluster: &dyn Cluster,
-    seal: &Seal,
-    ca_file: Option<&Path>,
-    saved: Option<&(&SavedState, DataDir)>,
-    reused: Option<Credentials>,
-    mut quick: Option<QuickStart>,
-    progress: &dyn Progress,
-) -> Result<Formed, BootstrapError> {
-    quick.take_if(|_| reused.is_some()).map(undo).transpose()?;
-    let nodes = cluster.founders();
-    let began = Instant::now();
-    tracing::info!("starting {} nodes", nodes.len());
-    let starts = nodes.iter().map(|node| cluster.start(&node.id));
-    try_join_all(starts).await?;
-    progress.step(&format!("start {} nodes", nodes.len()), began.elapsed());
-    let access = match (reused, nodes.first()) {
-        (Some(access), _) => access,
-        (None, None) => return Err(no_node()),
-        (None, Some(first)) => {
-            let access = initialise_quickly(cluster, first, seal, quick, progress).await?;
-            if let Some((saved, store)) = saved {
-                save_storage(cluster, first, &access, saved, store, progress).await?;
+impl Formation<'_> {
+    /// Like [`form`]. `quick` is a quick start that has been applied to the first node.
+    pub(crate) async fn form(
+        self,
+        saved: Option<&SavedState>,
+        quick: Option<QuickStart>,
+    ) -> Result<Formed, BootstrapError> {
+        let Self { cluster, progress, .. } = self;
+        if cluster.storage().is_some() {
+            return self.form_on_shared_storage().await;
+        }
+        let saved = saved.zip(cluster.nodes().first().and_then(|first| cluster.store(&first.id)));
+        let reused = match &saved {
+            Some((saved, store)) if saved.exists() => {
+                let began = Instant::now();
+                tracing::info!("restoring the saved storage of {}", store.node);
+                let access = saved.restore(store).await?;
+                progress.step(&format!("start {} with saved storage", store.node), began.elapsed());
+                Some(access)
             }
-            access
+            _ => None,
+        };
+        let reused_state = reused.is_some();
+        let formed = self.form_with_raft(saved.as_ref(), reused, quick).await;
+        match (&formed, &saved) {
+            (Err(error), Some((saved, _))) if reused_state && saved.is_filled() => {
+                let hint = "the first node had started with a filled store, which `vaultquake clean --stores` removes";
+                Err(BootstrapError::Unexpected(format!("{error}; {hint}")))
+            }
+            (Err(error), Some((saved, _))) if reused_state => {
+                saved.remove();
+                let hint = "the first node had started with saved storage, which was removed: try again";
+                Err(BootstrapError::Unexpected(format!("{error}; {hint}")))
+            }
+            _ => formed.map(|formed| Formed { reused_state, ..formed }),
         }
-    };
-    let at_least =
-        if saved.is_some_and(|(saved, _)| saved.is_filled()) { FILLED_WITHIN } else { Duration::ZERO };
-    join_all(nodes, cluster.non_voters(), None, access, ca_file, at_least, progress).await
-}
+    }
 
-/// The storage can only be copied while the node is down.
-async fn save_storage(
-    cluster: &dyn Cluster,
-    first: &Node,
-    access: &Credentials,
-    saved: &SavedState,
-    store: &DataDir,
-    progress: &dyn Progress,
-) -> Result<(), BootstrapError> {
-    let began = Instant::now();
-    unseal(&Client::new(&first.endpoint)?, access, INIT_WITHIN).await?;
-    wait_until_active(&Client::new(&first.endpoint)?, INIT_WITHIN).await?;
-    cluster.signal(&first.id, Signal::Stop).await?;
-    let kept = saved.save(store, access).await;
-    cluster.start(&first.id).await?;
-    let step = match kept {
-        Ok(()) => format!("save the storage of {} for later runs", first.id),
-        // A failure here does not matter for this run.
-        Err(error) => error.to_string(),
-    };
-    progress.step(&step, began.elapsed());
-    Ok(())
+    /// Nodes that share their storage need not join. The others start once the first node leads, so that none
+    /// of them wins the lock or creates tables at the same time.
+    async fn form_on_shared_storage(self) -> Result<Formed, BootstrapError> {
+        let Self { cluster, seal, progress, .. } = self;
+        let (first, others) = cluster.nodes().split_first().ok_or_else(no_node)?;
+        cluster.start(&first.id).await?;
+        let access = initialise(first, seal, progress).await?;
+        let began = Instant::now();
+        let leader = Client::new(&first.endpoint)?;
+        unseal(&leader, &access, INIT_WITHIN).await?;
+        wait_until_active(&leader, INIT_WITHIN).await?;
+        progress.step(&format!("unseal {}", first.id), began.elapsed());
+
+        let began = Instant::now();
+        let standbys = others.iter().map(|node| async {
+            cluster.start(&node.id).await?;
+            unseal(&Client::new(&node.endpoint)?, &access, INIT_WITHIN).await
+        });
+        try_join_all(standbys).await?;
+        wait_until_healthy(cluster, &leader, &access.root_token, VOTERS_WITHIN).await?;
+        progress.step(&format!("start and unseal {} standbys", others.len()), began.elapsed());
+        Ok(Formed { access, joins: Vec::new(), ready_at: Instant::now(), reused_state: false })
+    }
+
+    /// `reused` opens the saved storage with which the first node starts, if it does.
+    async fn form_with_raft(
+        self,
+        saved: Option<&(&SavedState, DataDir)>,
+        reused: Option<Credentials>,
+        mut quick: Option<QuickStart>,
+    ) -> Result<Formed, BootstrapError> {
+        let Self { cluster, seal, ca_file, progress } = self;
+        if reused.is_some()
+            && let Some(needless) = quick.take()
+        {
+            undo(needless)?;
+        }
+        let nodes = cluster.founders();
+        let began = Instant::now();
+        tracing::info!("starting {} nodes", nodes.len());
+        let starts = nodes.iter().map(|node| cluster.start(&node.id));
+        try_join_all(starts).await?;
+        progress.step(&format!("start {} nodes", nodes.len()), began.elapsed());
+        let access = match (reused, nodes.first()) {
+            (Some(access), _) => access,
+            (None, None) => return Err(no_node()),
+            (None, Some(first)) => {
+                let access = initialise_quickly(cluster, first, seal, quick, progress).await?;
+                if let Some((saved, store)) = saved {
+                    self.save_storage(first, &access, saved, store).await?;
+                }
+                access
+            }
+        };
+        let at_least =
+            if saved.is_some_and(|(saved, _)| saved.is_filled()) { FILLED_WITHIN } else { Duration::ZERO };
+        let members = Members { nodes, non_voters: cluster.non_voters(), first_addr: None, ca_file };
+        join_members(members, access, at_least, progress).await
+    }
+
+    /// The storage can only be copied while the node is down.
+    async fn save_storage(
+        self,
+        first: &Node,
+        access: &Credentials,
+        saved: &SavedState,
+        store: &DataDir,
+    ) -> Result<(), BootstrapError> {
+        let began = Instant::now();
+        unseal(&Client::new(&first.endpoint)?, access, INIT_WITHIN).await?;
+        wait_until_active(&Client::new(&first.endpoint)?, INIT_WITHIN).await?;
+        self.cluster.signal(&first.id, Signal::Stop).await?;
+        let kept = saved.save(store, access).await;
+        self.cluster.start(&first.id).await?;
+        let step = match kept {
+            Ok(()) => format!("save the storage of {} for later runs", first.id),
+            // A failure here does not matter for this run.
+            Err(error) => error.to_string(),
+        };
+        self.progress.step(&step, began.elapsed());
+        Ok(())
+    }
 }
 
 /// Forms a cluster of nodes that already listen. `first_addr` is the API address of the first node as the
@@ -205,7 +213,8 @@ pub async fn form_running(
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
     let access = initialise(nodes.first().ok_or_else(no_node)?, seal, progress).await?;
-    join_all(nodes, &[], first_addr, access, ca_file, Duration::ZERO, progress).await
+    let members = Members { nodes, non_voters: &[], first_addr, ca_file };
+    join_members(members, access, Duration::ZERO, progress).await
 }
 
 fn no_node() -> BootstrapError {
@@ -219,17 +228,23 @@ async fn wait_until_active(client: &Client, within: Duration) -> Result<(), Clie
     .await
 }
 
+/// The nodes that become one Raft cluster, and how the others reach the first.
+struct Members<'m> {
+    nodes: &'m [Node],
+    non_voters: &'m [NodeId],
+    first_addr: Option<&'m str>,
+    ca_file: Option<&'m Path>,
+}
+
 /// Takes a cluster from an initialised first node to the full number of voters. Each step may take
 /// `at_least`.
-async fn join_all(
-    nodes: &[Node],
-    non_voters: &[NodeId],
-    first_addr: Option<&str>,
+async fn join_members(
+    members: Members<'_>,
     access: Credentials,
-    ca_file: Option<&Path>,
     at_least: Duration,
     progress: &dyn Progress,
 ) -> Result<Formed, BootstrapError> {
+    let Members { nodes, non_voters, first_addr, ca_file } = members;
     let (first, others) = nodes.split_first().ok_or_else(no_node)?;
     let first_addr = first_addr.unwrap_or(&first.endpoint.url);
     let operator = activate(first, &access, at_least, progress).await?;
@@ -242,10 +257,9 @@ async fn join_all(
         })?),
     };
     let within = VOTERS_WITHIN.max(at_least);
-    let joins = others.iter().map(|node| {
-        let suffrage = Suffrage::of(&node.id, non_voters);
-        join_as(suffrage, node, first_addr, ca_text.as_deref(), &access, &operator, within)
-    });
+    let leader =
+        Leader { address: first_addr, ca_text: ca_text.as_deref(), access: &access, operator: &operator };
+    let joins = others.iter().map(|node| join_as(Suffrage::of(&node.id, non_voters), node, leader, within));
     let joins = try_join_all(joins).await?;
     progress.step(&describe_joins(others.len(), non_voters.len()), began.elapsed());
 
@@ -347,7 +361,7 @@ async fn initialise(
 pub async fn joins_by_itself(client: &Client) -> bool {
     /// Such a node tries every two seconds.
     const WITHIN: Duration = Duration::from_secs(10);
-    let found = wait_until("it has found its cluster", WITHIN, ASK_AGAIN, || async {
+    let found = wait_until("it has found its cluster", WITHIN, RETRY_AFTER, || async {
         let status = client.get("sys/seal-status").await?;
         if status.body["initialized"] == true { Ok(()) } else { Err("it is not initialised".to_owned()) }
     });
@@ -374,23 +388,33 @@ pub async fn join_within(
     operator: &Client,
     within: Duration,
 ) -> Result<(NodeId, Instant, Instant), BootstrapError> {
-    join_as(Suffrage::Voter, node, first_addr, ca_text, access, operator, within).await
+    join_as(Suffrage::Voter, node, Leader { address: first_addr, ca_text, access, operator }, within).await
 }
 
-/// Does the same for a node that may stay without a vote.
+/// The leader of the cluster that a node joins.
+#[derive(Clone, Copy)]
+pub struct Leader<'l> {
+    /// Its API address, as the joining node reaches it.
+    pub address: &'l str,
+    /// The authority of its certificate, as PEM.
+    pub ca_text: Option<&'l str>,
+    pub access: &'l Credentials,
+    /// Its client with the root token.
+    pub operator: &'l Client,
+}
+
+/// Like [`join_within`], for a node that may stay without a vote.
 pub async fn join_as(
     suffrage: Suffrage,
     node: &Node,
-    first_addr: &str,
-    ca_text: Option<&str>,
-    access: &Credentials,
-    operator: &Client,
+    leader: Leader<'_>,
     within: Duration,
 ) -> Result<(NodeId, Instant, Instant), BootstrapError> {
+    let Leader { address, ca_text, access, operator } = leader;
     let client = Client::new(&node.endpoint)?;
     tracing::info!("joining {} to the cluster", node.id);
     let asked = Instant::now();
-    let mut body = json!({ "leader_api_addr": first_addr });
+    let mut body = json!({ "leader_api_addr": address });
     if let Some(text) = ca_text {
         body["leader_ca_cert"] = text.into();
     }
@@ -398,7 +422,7 @@ pub async fn join_as(
         body["non_voter"] = true.into();
     }
     // A leader that is new, or busy with the loss of a node, may refuse the first request.
-    wait_until(&format!("{} is allowed to join", node.id), JOIN_WITHIN, ASK_AGAIN, || async {
+    wait_until(&format!("{} is allowed to join", node.id), JOIN_WITHIN, RETRY_AFTER, || async {
         client.post("sys/storage/raft/join", body.clone()).await.map_err(String::from)
     })
     .await?;

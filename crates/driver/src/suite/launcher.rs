@@ -5,7 +5,7 @@ use super::plan::SuiteEntry;
 use crate::client_programs::{SearchPath, find_programs};
 use crate::cluster_description::ClusterDescription;
 use crate::error::CommandError;
-use crate::execute_run::{HarnessError, RunOutcome, execute_run};
+use crate::execute_run::{HarnessError, Invocation, RunOutcome, execute_run};
 use crate::options::{Backend, RunOptions};
 use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
@@ -109,16 +109,10 @@ impl Launcher {
                 RunOutcome::HarnessError(HarnessError { is_of_setup: true, ..reason.message.into() })
             }
             Ok(target) => {
-                let job = Job { place: 0, planned: &entry.planned, seed: entry.seed };
-                execute_run(
-                    &options,
-                    &job,
-                    &target,
-                    self.cluster.snapshot.as_deref(),
-                    &console,
-                    siblings,
-                    stop,
-                )
+                let job = Job { position: 0, planned: &entry.planned, seed: entry.seed };
+                let snapshot = self.cluster.snapshot.as_deref();
+                let invocation = Invocation { options: &options, snapshot, terminal: &console };
+                execute_run(invocation, &job, &target, siblings, stop)
             }
         };
         self.has_wrong_keys.fetch_or(matches!(outcome, RunOutcome::WrongKeys(_)), Ordering::Relaxed);

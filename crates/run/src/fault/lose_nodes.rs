@@ -7,7 +7,7 @@ use super::{Applied, EVERY, FaultContext, FaultError, Injected, JointFault};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::{Ability, DataDir, Node, Signal};
-use vaultquake_cluster::bootstrap::{Suffrage, join_as, joins_by_itself, unseal};
+use vaultquake_cluster::bootstrap::{Leader, Suffrage, join_as, joins_by_itself, unseal};
 use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_model::error::Result;
 use vaultquake_model::{NodeId, Role};
@@ -19,7 +19,7 @@ pub struct Lose;
 const LEADS_WITHIN: Duration = Duration::from_secs(90);
 const JOINS_WITHIN: Duration = Duration::from_secs(90);
 const REMOVED_WITHIN: Duration = Duration::from_secs(30);
-const ASK_EVERY: Duration = Duration::from_millis(100);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 
 pub(super) const ABILITIES: [Ability; 6] =
     [Ability::Kill, Ability::Stop, Ability::Start, Ability::Unseal, Ability::Operate, Ability::Wipe];
@@ -185,7 +185,7 @@ async fn peers(operator: &Client) -> Result<Vec<String>> {
 pub(super) async fn remove_peer(operator: &Client, node: &NodeId) -> Result<String, FaultError> {
     let began = Instant::now();
     let what = format!("{node} is no longer a member of the cluster");
-    wait_until(&what, REMOVED_WITHIN, ASK_EVERY, || async {
+    wait_until(&what, REMOVED_WITHIN, POLL_EVERY, || async {
         if !peers(operator).await?.iter().any(|peer| peer == node.as_str()) {
             return Ok(());
         }
@@ -216,9 +216,9 @@ pub(super) async fn replace(
     let ca_text = ca_text(context)?;
     let suffrage = Suffrage::of(id, context.cluster.non_voters());
     let keys = context.keys();
-    let (_, asked, joined) =
-        join_as(suffrage, node, &leader.endpoint.url, ca_text.as_deref(), &keys, operator, JOINS_WITHIN)
-            .await?;
+    let leader =
+        Leader { address: &leader.endpoint.url, ca_text: ca_text.as_deref(), access: &keys, operator };
+    let (_, asked, joined) = join_as(suffrage, node, leader, JOINS_WITHIN).await?;
     let member = suffrage.name();
     let joined_ms = (joined - asked).as_millis();
     let serves = context.serves_again(id).await?;

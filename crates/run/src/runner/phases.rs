@@ -54,7 +54,8 @@ pub async fn run(
     let journal = Journal::create(&folder.journal(), zero)?;
     let is_long = request.scenario.stretched_to().is_some();
     let history = history_writer(&if is_long { folder.compressed_history() } else { folder.history() })?;
-    let ended = set_up_and_run(&request, &folder, started_at, &journal, &history, progress, &stop).await;
+    let recording = Recording { folder: &folder, started_at, journal: &journal, history: &history };
+    let ended = set_up_and_run(&request, recording, progress, &stop).await;
     if let Err(error) = &ended {
         journal.write(Event::HarnessError { reason: error.to_string() });
     }
@@ -85,16 +86,22 @@ pub async fn run(
     ended.map(|_| RunEnd { folder, stopped: stop.reason() })
 }
 
+/// Where a run records what happens, and since when.
+struct Recording<'r> {
+    folder: &'r RunFolder,
+    started_at: jiff::Timestamp,
+    journal: &'r Journal,
+    history: &'r HistoryWriter,
+}
+
 /// Returns the files of the nodes, and for a long run the search of those that it has removed.
 async fn set_up_and_run(
     request: &RunRequest,
-    folder: &RunFolder,
-    started_at: jiff::Timestamp,
-    journal: &Journal,
-    history: &HistoryWriter,
+    recording: Recording<'_>,
     progress: Arc<dyn Progress>,
     stop: &Stop,
 ) -> Result<(RunFiles, Option<PlaintextSearch>), RunError> {
+    let Recording { folder, started_at, journal, history } = recording;
     let scenario = &request.scenario;
     journal.write(Event::Phase { phase: Phase::Setup });
     progress.phase(Phase::Setup, None);

@@ -14,7 +14,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::bootstrap::restore::{first_end, restore, serve_again};
-use vaultquake_cluster::bootstrap::{Quiet, Suffrage, join_as, wait_for_redundancy};
+use vaultquake_cluster::bootstrap::{Leader, Quiet, Suffrage, join_as, wait_for_redundancy};
 use vaultquake_cluster::server_log::{read_part, without_credentials};
 use vaultquake_cluster::tasks::{join_all, try_join_all};
 use vaultquake_model::error::{Context, Error, Result};
@@ -162,11 +162,12 @@ impl Walk<'_> {
         }
         let operator = operator(self.faults).await?;
         let ca = cluster.ca_file().map(fs::read_to_string).transpose()?;
-        let leader = &cluster.nodes()[0].endpoint.url;
+        let address = &cluster.nodes()[0].endpoint.url;
+        let leader = Leader { address, ca_text: ca.as_deref(), access, operator: &operator };
         for node in &cluster.founders()[1..] {
             cluster.start(&node.id).await?;
             let suffrage = Suffrage::of(&node.id, cluster.non_voters());
-            join_as(suffrage, node, leader, ca.as_deref(), access, &operator, *back_within).await?;
+            join_as(suffrage, node, leader, *back_within).await?;
         }
         Ok(wait_for_redundancy(&operator, cluster.voters(), *back_within).await?)
     }

@@ -8,7 +8,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::bootstrap::restore::OPENS_WITHIN;
 use vaultquake_cluster::bootstrap::{
-    BootstrapError, Formed, Progress, Suffrage, join_as, wait_for_redundancy,
+    BootstrapError, Formed, Leader, Progress, Suffrage, join_as, wait_for_redundancy,
 };
 use vaultquake_run::snapshot_copy::{Joining, Joins};
 
@@ -40,16 +40,17 @@ impl CopiedCluster {
         operator: &Client,
         ca_file: Option<&Path>,
     ) -> Result<Joins, BootstrapError> {
-        let leader = &first_node(cluster)?.endpoint.url;
+        let address = &first_node(cluster)?.endpoint.url;
         let access = self.access();
         let mut joins = Vec::new();
         let ca_text = ca_file.map(std::fs::read_to_string).transpose().map_err(|error| {
             BootstrapError::Unexpected(format!("cannot read the CA of the sandbox: {error}"))
         })?;
+        let leader = Leader { address, ca_text: ca_text.as_deref(), access: &access, operator };
         for node in &cluster.founders()[1..] {
             cluster.start(&node.id).await?;
             let suffrage = Suffrage::of(&node.id, cluster.non_voters());
-            let join = join_as(suffrage, node, leader, ca_text.as_deref(), &access, operator, OPENS_WITHIN);
+            let join = join_as(suffrage, node, leader, OPENS_WITHIN);
             joins.push(self.with_kms(join).await?);
         }
         wait_for_redundancy(operator, cluster.voters(), OPENS_WITHIN).await?;
