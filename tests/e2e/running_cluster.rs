@@ -94,7 +94,7 @@ fn start_prometheus(program: &Path, directory: &Path) -> Result<Process, Failed>
         "scrape_interval": "1s",
         "metrics_path": "/v1/sys/metrics",
         "params": { "format": ["prometheus"] },
-        "static_configs": [{ "targets": Vec::from_iter((1..=4).map(address)) }],
+        "static_configs": [{ "targets": (1..=4).map(address).collect::<Vec<_>>() }],
     });
     fs::write(directory.join("prometheus.yml"), json!({ "scrape_configs": [job] }).to_string())?;
     let flags =

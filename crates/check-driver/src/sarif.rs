@@ -46,7 +46,7 @@ pub fn log(findings: &[Finding], remarks: &[(Severity, String)]) -> Value {
             "level": if finding.accepted.is_some() { Severity::Note } else { finding.severity }.name(),
             "message": { "text": format!("{}{stop}{}", finding.what, details.collect::<String>()) },
             "locations": [location],
-            "suppressions": Vec::from_iter(finding.accepted.as_ref().map(suppression)),
+            "suppressions": finding.accepted.as_ref().map(suppression).into_iter().collect::<Vec<_>>(),
         })
     };
     let notification =

@@ -33,7 +33,7 @@ pub struct CaseContext {
 }
 
 /// The pause between two attempts of `eventually`.
-const ASK_EVERY: Duration = Duration::from_millis(50);
+const POLL_EVERY: Duration = Duration::from_millis(50);
 
 const STANDBYS: [&str; 4] = ["first standby ", "second standby ", "third standby ", "fourth standby "];
 
@@ -186,7 +186,7 @@ impl CaseContext {
                 Err(CaseError::Differs { .. }) if began.elapsed() < within && !self.recorder.noticed() => {}
                 done => return done,
             }
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(POLL_EVERY).await;
             self.recorder.begin_again(&begin);
         }
     }

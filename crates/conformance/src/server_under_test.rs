@@ -86,7 +86,7 @@ pub enum SubjectError {
 
 /// Time until there must be a leader, before the first case starts.
 const LEADER_WITHIN: Duration = Duration::from_secs(20);
-const ASK_EVERY: Duration = Duration::from_millis(50);
+const POLL_EVERY: Duration = Duration::from_millis(50);
 
 fn failed(error: impl std::fmt::Display) -> SubjectError {
     SubjectError::Failed(error.to_string())
@@ -285,7 +285,7 @@ impl ServerUnderTest {
     /// Waits until the server responds, so that no case starts too early.
     async fn wait_until_active(&self) -> Result<(), SubjectError> {
         let operator = self.operator();
-        wait_until("an active node answers", LEADER_WITHIN, ASK_EVERY, || async {
+        wait_until("an active node answers", LEADER_WITHIN, POLL_EVERY, || async {
             operator.get("auth/token/lookup-self").await.map(drop).map_err(String::from)
         })
         .await

@@ -23,7 +23,7 @@ use vaultquake_model::error::Result;
 use vaultquake_model::record::put_whole;
 use vaultquake_model::{Server, bail};
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(45);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(45);
 const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 const LISTENS_WITHIN: Duration = Duration::from_secs(60);
 const EVERY: Duration = Duration::from_millis(50);
@@ -118,7 +118,7 @@ impl ServiceUnderTest {
             .redirect(reqwest::redirect::Policy::none())
             .no_proxy()
             .connect_timeout(CONNECT_WITHIN)
-            .timeout(ANSWER_WITHIN)
+            .timeout(RESPONSE_WITHIN)
             .tls_backend_preconfigured(tls)
             .build()?;
         Ok(Self {

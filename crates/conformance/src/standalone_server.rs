@@ -23,7 +23,7 @@ use vaultquake_model::{exit_reason, log_tail};
 
 const LISTENS_WITHIN: Duration = Duration::from_secs(20);
 const CONNECTS_WITHIN: Duration = Duration::from_secs(45);
-const ASK_EVERY: Duration = Duration::from_millis(20);
+const POLL_EVERY: Duration = Duration::from_millis(20);
 
 #[derive(Default)]
 pub(super) struct SpareServers {
@@ -166,7 +166,7 @@ impl StandaloneServer {
             spawn_server(&self.binary, &config, &self.log)
         };
         *self.process.lock().unwrap() = Some(spawned.map_err(|error| error.to_string())?);
-        let listening = wait_until("it answers", LISTENS_WITHIN, ASK_EVERY, || async {
+        let listening = wait_until("it answers", LISTENS_WITHIN, POLL_EVERY, || async {
             let ended = self.process.lock().unwrap().as_mut().and_then(ChildProcess::ended);
             if let Some(status) = ended {
                 return Ok(Err(format!("it exited with {}: {}", describe(status), self.last_words())));
@@ -196,7 +196,7 @@ impl StandaloneServer {
             if tried || ended {
                 return Ok(tried);
             }
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(POLL_EVERY).await;
         }
         let seconds = CONNECTS_WITHIN.as_secs();
         Err(CaseError::Broken(format!("the server neither tried to connect nor exited within {seconds} s")))

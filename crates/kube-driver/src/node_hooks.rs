@@ -62,7 +62,7 @@ pub async fn host_hook(
         }
     };
     let done = match std::env::var_os("VAULTQUAKE_POD") {
-        Some(_) => ask(&options.hook, &node).await,
+        Some(_) => request_hook(&options.hook, &node).await,
         None => match std::fs::read_to_string(folder.join(&options.hook)) {
             Ok(command) => run_command(&options.hook, &command, &node, false).await,
             Err(error) => Err(Error::from(error).context("its command is gone")),
@@ -73,7 +73,7 @@ pub async fn host_hook(
 }
 
 /// Has the command outside the pod run it.
-async fn ask(hook: &str, node: &str) -> Result<()> {
+async fn request_hook(hook: &str, node: &str) -> Result<()> {
     let home = Path::new(HOME);
     let id = std::process::id().to_string();
     let asked: PathBuf = home.join(ASKS).join(&id);

@@ -113,7 +113,7 @@ impl Preparation<'_> {
             equipped = self.equip(runner, &program) => equipped?,
             Some(cut_off) = runner.is_cut_off_from(&servers) => {
                 let failures = preflight.servers.iter().map(|(pod, address)| format!("{pod} at {address}"));
-                return Err(self.blocked(runner, &Vec::from_iter(failures), cut_off.api_server).await);
+                return Err(self.blocked(runner, &failures.collect::<Vec<_>>(), cut_off.api_server).await);
             }
         }
         let verification = self.look_from(runner, preflight).await?;

@@ -18,7 +18,7 @@ use std::fmt::Debug;
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncReadExt, AsyncWrite, AsyncWriteExt};
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(15);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(15);
 const PIPE_BYTES: usize = 256 << 10;
 
 #[derive(Debug, thiserror::Error)]
@@ -237,8 +237,8 @@ impl KubeApi {
 
     /// Gives a request of the crate `kube` a time limit, and its error the name `what`.
     pub async fn request<T>(what: &str, request: impl Future<Output = Result<T, kube::Error>>) -> Result<T> {
-        let late = |_| KubeError::failed(what, format!("no response within {} s", ANSWER_WITHIN.as_secs()));
-        let response = tokio::time::timeout(ANSWER_WITHIN, request).await.map_err(late)?;
+        let late = |_| KubeError::failed(what, format!("no response within {} s", RESPONSE_WITHIN.as_secs()));
+        let response = tokio::time::timeout(RESPONSE_WITHIN, request).await.map_err(late)?;
         response.map_err(|error| KubeError::from_client(what, error))
     }
 

@@ -52,7 +52,9 @@ pub(super) fn launch(
     }
     let consul = (kind == StoreKind::Consul).then(|| -> Result<_> { Ok(find_consul()?.canonicalize()?) });
     let consul = consul.transpose().map_err(CommandError::setup)?;
-    run.to.take_if(|_| options.to.is_none());
+    if options.to.is_none() {
+        run.to = None;
+    }
     run.scenario.name = "storage-migration".to_owned();
     let plan = StorageMigration { consul, keeps_copy: options.keep, out: options.out.clone() };
     opened.run_in_sandbox(&options.out, run, Task::Migrate(plan)).map(|(exit, _)| exit)

@@ -146,7 +146,7 @@ impl<'d> Context<'d> {
             return Some(self.voting_nodes());
         }
         if zones.iter().flatten().count() == usize::from(self.nodes()) {
-            Some(std::collections::BTreeSet::from_iter(zones).len() as u8)
+            Some(zones.iter().collect::<std::collections::BTreeSet<_>>().len() as u8)
         } else {
             None
         }

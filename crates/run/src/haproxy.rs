@@ -20,7 +20,7 @@ pub struct RuntimeApi {
     /// `None` stands for this machine.
     pub host: Option<Arc<Host>>,
     pub socket: SocketAddr,
-    /// `None` stands for all.
+    /// `None` stands for all backends.
     pub backend: Option<String>,
 }
 
@@ -55,25 +55,24 @@ impl RuntimeApi {
 
     /// `None` if HAProxy does not know the node. Only a socket of the level `admin` shows addresses.
     pub async fn server_of(&self, cluster: &dyn Cluster, node: &NodeId) -> Result<Option<BalancedServer>> {
-        let is_own = |address: SocketAddr| match self.host.as_ref().and(cluster.host(node)) {
+        let is_of_node = |address: SocketAddr| match self.host.as_ref().and(cluster.host(node)) {
             Some(host) => host.address == address.ip() || host.names().contains(&address.ip().to_string()),
             None => cluster.node(node).is_some_and(|node| node.endpoint.address == address),
         };
-        self.server_at(is_own).await
+        self.server_at(is_of_node).await
     }
 
     /// The first server whose address fits.
-    pub async fn server_at(&self, is_own: impl Fn(SocketAddr) -> bool) -> Result<Option<BalancedServer>> {
-        Ok(self.checks().await?.0.iter().find_map(|fields| {
-            let status = fields.get("status")?;
-            is_own(fields.get("addr")?.parse().ok()?).then_some(BalancedServer {
-                name: format!("{}/{}", fields.get("pxname")?, fields.get("svname")?),
-                is_checked: status != "no check",
-                is_up: status.starts_with("UP") || status == "no check",
-            })
-        }))
+    pub async fn server_at(&self, fits: impl Fn(SocketAddr) -> bool) -> Result<Option<BalancedServer>> {
+        let checks = self.checks().await?;
+        let has_address =
+            |fields: &&Fields| fields.get("addr").and_then(|text| text.parse().ok()).is_some_and(&fits);
+        Ok(checks.0.iter().filter(has_address).find_map(BalancedServer::from_fields))
     }
 }
+
+/// The fields of one server in `show stat`, by name.
+type Fields = BTreeMap<String, String>;
 
 pub struct BalancedServer {
     /// As `backend/server`.
@@ -82,14 +81,25 @@ pub struct BalancedServer {
     pub is_up: bool,
 }
 
-/// The fields of each server in `show stat`.
+impl BalancedServer {
+    fn from_fields(fields: &Fields) -> Option<Self> {
+        let status = fields.get("status")?;
+        Some(Self {
+            name: format!("{}/{}", fields.get("pxname")?, fields.get("svname")?),
+            is_checked: status != "no check",
+            is_up: status.starts_with("UP") || status == "no check",
+        })
+    }
+}
+
+/// The health checks of all servers.
 #[derive(Default)]
-pub struct Checks(Vec<BTreeMap<String, String>>);
+pub struct Checks(Vec<Fields>);
 
 impl Checks {
     /// A line is `S.2.1.17.status.1:SGP:str:UP`.
     fn parse(table: &str, backend: Option<&str>) -> Self {
-        let mut servers = BTreeMap::<_, BTreeMap<String, String>>::new();
+        let mut servers = BTreeMap::<_, Fields>::new();
         for line in table.lines() {
             if let [key, _, _, value] = line.splitn(4, ':').collect::<Vec<_>>()[..]
                 && let [_, proxy, server, _, name, ..] = key.split('.').collect::<Vec<_>>()[..]
@@ -125,12 +135,10 @@ impl Checks {
     pub fn describe(&self) -> String {
         let mut by_state = BTreeMap::<_, Vec<_>>::new();
         for fields in &self.0 {
-            let [name, status, result, code, detail] =
-                ["svname", "status", "check_desc", "check_code", "last_chk"]
-                    .map(|name| fields.get(name).map_or("", String::as_str));
-            let state =
-                format!("{} ({detail})", format!("{status}, {result} {code}").trim_end_matches([',', ' ']));
-            by_state.entry(state.replace(" ()", "")).or_default().push(name);
+            let field = |name: &str| fields.get(name).map_or("", String::as_str);
+            let state = format!("{}, {} {}", field("status"), field("check_desc"), field("check_code"));
+            let state = format!("{} ({})", state.trim_end_matches([',', ' ']), field("last_chk"));
+            by_state.entry(state.replace(" ()", "")).or_default().push(field("svname"));
         }
         by_state
             .iter()

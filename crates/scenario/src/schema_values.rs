@@ -49,7 +49,7 @@ word!(BoundText, "bound", {
     "description": "A comparison, a number and a unit: `< 5 ms`, `>= 99.99 %`, `= 0`."
 });
 word!(WorkloadText, "workload", {
-    "enum": Vec::from_iter(Workload::CATALOGUE.iter().map(|it| it.name())),
+    "enum": Workload::CATALOGUE.iter().map(|it| it.name()).collect::<Vec<_>>(),
     "description": "What one request does."
 });
 word!(RouteText, "route", {

@@ -18,13 +18,17 @@ pub struct EntityGrowth {
 /// `None` if no method still makes entities when the log ends.
 pub(super) fn growth(traffic: &Traffic, rate_of_one: f64) -> Option<EntityGrowth> {
     let end = traffic.last.as_ref()?.parse::<jiff::Timestamp>().ok()?.as_second() / 60;
-    let lasting = Vec::from_iter(traffic.new_entities.iter().filter_map(|(method, by_minute)| {
-        let created: u64 = by_minute.values().sum();
-        let first = minute_of(by_minute, created / 10)?;
-        let last = minute_of(by_minute, created * 9 / 10)?;
-        // A working day is followed by a night that is twice as long.
-        if end - last <= 3 * (last - first) + 1 { Some((created, method, last - first)) } else { None }
-    }));
+    let lasting = traffic
+        .new_entities
+        .iter()
+        .filter_map(|(method, by_minute)| {
+            let created: u64 = by_minute.values().sum();
+            let first = minute_of(by_minute, created / 10)?;
+            let last = minute_of(by_minute, created * 9 / 10)?;
+            // A working day is followed by a night that is twice as long.
+            if end - last <= 3 * (last - first) + 1 { Some((created, method, last - first)) } else { None }
+        })
+        .collect::<Vec<_>>();
     let &(_, method, minutes) = lasting.iter().max()?;
     let created: u64 = lasting.iter().map(|(created, ..)| created).sum();
     let kept = created.saturating_sub(traffic.requests.iter().map(deleted).sum());

@@ -18,7 +18,7 @@ pub fn named_files(paths: &[PathBuf], name: Option<&str>) -> Result<Vec<PathBuf>
     if !names_files(paths) {
         return Ok(Vec::new());
     }
-    // Whoever reads the files for good reports their errors.
+    // Errors are reported later, when the files are read for the twin itself.
     let deployment = survey(paths, &[]).ok().and_then(|found| choose(found, paths, name).ok());
     deployment.iter().flat_map(|(deployment, _)| &deployment.twin.files).map(existing).collect()
 }
@@ -31,8 +31,12 @@ pub(super) fn existing(Located { value, location }: &Located<PathBuf>) -> Result
     Ok(value.clone())
 }
 
+/// `None` if the path is no record.
 pub fn read_record(path: &Path) -> Option<Result<Record>> {
-    let text = path.is_file().then(|| read_text(path))?.ok().filter(|text| Record::is_one(text))?;
+    if !path.is_file() {
+        return None;
+    }
+    let text = read_text(path).ok().filter(|text| Record::is_one(text))?;
     Some(Record::parse(path, &text).map_err(Into::into))
 }
 
@@ -92,59 +96,74 @@ pub fn command_for_sheet(paths: &[PathBuf], name: Option<&str>) -> String {
     format!("vaultquake assess{paths}{choice} --plan --write {}", quoted(&folder.join(sheet)))
 }
 
-/// Without a name it is the only deployment that is no example.
+/// The deployment of this name, and the files that were ignored. Without a name it is the only deployment that
+/// is no example.
 pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(Deployment, Vec<PathBuf>)> {
     let mut all = survey.deployments;
     all.sort_by_key(|deployment| deployment.is_example);
-    let chosen = match (name, &all[..]) {
-        (Some(name), _) => all.iter().position(|deployment| deployment.name == name).or_else(|| {
-            let mut called =
-                (0..all.len()).filter(|index| all[*index].aliases.iter().any(|alias| alias == name));
-            let only = called.next()?;
-            if called.next().is_some() || name.is_empty() { None } else { Some(only) }
-        }),
-        (None, [first, second, ..]) if first.is_example == second.is_example => None,
-        (None, _) => Some(0),
+    let Some(chosen) = position_of_choice(&all, name) else {
+        let choices = describe_choices(&all);
+        match name {
+            Some(name) => bail!("the files have no deployment `{name}`; choose one of these:{choices}"),
+            None => bail!(
+                "the files describe {} deployments, which are never mixed; choose one:{choices}",
+                all.len()
+            ),
+        }
     };
-    if let Some(chosen) = chosen {
-        let mut deployment = all.swap_remove(chosen);
-        // Who names a file expects it to count.
-        let is_named =
-            |file: &PathBuf| paths.iter().any(|path| path.strip_prefix(".").unwrap_or(path) == file);
-        let (named, ignored): (Vec<_>, Vec<_>) = survey.ignored.into_iter().partition(is_named);
-        deployment.not_understood.retain(|file| !is_named(&file.path));
-        let reason = "it is of no kind that can be assessed; render it if it is a template, or leave it out";
-        deployment
-            .unread
-            .extend(named.into_iter().map(|path| UnreadFile { path, reason: reason.to_owned() }));
-        for UnreadFile { path, reason } in &mut deployment.unread {
-            if let Some(rest) = reason.strip_prefix(&format!("{}:", path.display())) {
-                *reason =
-                    if rest.starts_with(' ') { rest.trim_start().to_owned() } else { format!("line {rest}") };
+    let mut deployment = all.swap_remove(chosen);
+    // A user who names a file expects it to count, so it is reported as unread and not ignored.
+    let is_named = |file: &PathBuf| paths.iter().any(|path| path.strip_prefix(".").unwrap_or(path) == file);
+    let (named, ignored): (Vec<_>, Vec<_>) = survey.ignored.into_iter().partition(is_named);
+    deployment.not_understood.retain(|file| !is_named(&file.path));
+    let reason = "it is of no kind that can be assessed; render it if it is a template, or leave it out";
+    deployment.unread.extend(named.into_iter().map(|path| UnreadFile { path, reason: reason.to_owned() }));
+    deployment.unread.iter_mut().for_each(remove_path_from_reason);
+    Ok((deployment, ignored))
+}
+
+/// `all` has the examples last.
+fn position_of_choice(all: &[Deployment], name: Option<&str>) -> Option<usize> {
+    let Some(name) = name else {
+        let is_ambiguous = matches!(all, [first, second, ..] if first.is_example == second.is_example);
+        return if is_ambiguous { None } else { Some(0) };
+    };
+    if let Some(position) = all.iter().position(|deployment| deployment.name == name) {
+        return Some(position);
+    }
+    let has_alias = |position: &usize| all[*position].aliases.iter().any(|alias| alias == name);
+    match (0..all.len()).filter(has_alias).collect::<Vec<_>>()[..] {
+        [only] if !name.is_empty() => Some(only),
+        _ => None,
+    }
+}
+
+/// The path is shown beside the reason anyway.
+fn remove_path_from_reason(UnreadFile { path, reason }: &mut UnreadFile) {
+    if let Some(rest) = reason.strip_prefix(&format!("{}:", path.display())) {
+        *reason = if rest.starts_with(' ') { rest.trim_start().to_owned() } else { format!("line {rest}") };
+    }
+}
+
+/// One line for each deployment, with the option that chooses it.
+fn describe_choices(all: &[Deployment]) -> String {
+    let mut lines = String::new();
+    for deployment in all.iter().take(NAMES_SHOWN_MAX) {
+        let Deployment { name, deployed_by, location, .. } = deployment;
+        lines += &format!("\n  --env {}    {deployed_by} at {location}", shell_quote(name));
+        // One play can serve several inventories.
+        let shares_location = all.iter().filter(|other| other.location == *location).count() > 1;
+        if shares_location && let Some(nodes) = deployment.facts.nodes.value() {
+            lines += &format!(", {}", counted((*nodes).into(), "node"));
+            if let Some(inventory) =
+                deployment.files.iter().find(|file| file.taken_for == FileRole::AnsibleInventory)
+            {
+                lines += &format!(" in {}", inventory.path.display());
             }
         }
-        return Ok((deployment, ignored));
     }
-    let line = |it: &Deployment| {
-        let line = format!("\n  --env {}    {} at {}", shell_quote(&it.name), it.deployed_by, it.location);
-        // One play can serve several inventories.
-        let shares_place = all.iter().filter(|other| other.location == it.location).count() > 1;
-        if !shares_place {
-            return line;
-        }
-        let Some(nodes) = it.facts.nodes.value() else { return line };
-        let listed = it.files.iter().find(|file| file.taken_for == FileRole::AnsibleInventory);
-        let inventory = listed.map(|file| format!(" in {}", file.path.display())).unwrap_or_default();
-        format!("{line}, {}{inventory}", counted((*nodes).into(), "node"))
-    };
-    let mut names: String = all.iter().take(NAMES_SHOWN_MAX).map(line).collect();
     if all.len() > NAMES_SHOWN_MAX {
-        names += &format!("\n  and {} more; name a smaller folder", all.len() - NAMES_SHOWN_MAX);
+        lines += &format!("\n  and {} more; name a smaller folder", all.len() - NAMES_SHOWN_MAX);
     }
-    match name {
-        Some(name) => bail!("the files have no deployment `{name}`; choose one of these:{names}"),
-        None => {
-            bail!("the files describe {} deployments, which are never mixed; choose one:{names}", all.len())
-        }
-    }
+    lines
 }

@@ -63,6 +63,14 @@ fn a_let_binds_one_value() {
 }
 
 #[test]
+fn a_list_is_made_by_collect() {
+    let files = editable_files();
+    let wrong = files.iter().filter(|(_, text)| text.contains(concat!("Vec::from", "_iter(")));
+    let wrong: Vec<_> = wrong.map(|(path, _)| path).collect();
+    assert!(wrong.is_empty(), "use `collect` in {wrong:?}");
+}
+
+#[test]
 fn comments_fit_the_line() {
     let mut wrong = Vec::new();
     for (path, text) in editable_files() {

@@ -105,7 +105,7 @@ impl Outline<'_> {
             "files": deployment.files,
             "unread": deployment.unread,
             "not_understood": deployment.not_understood,
-            "drills": Vec::from_iter(plan.drills.iter().chain(&plan.of_cluster).map(|drill| drill.event)),
+            "drills": plan.drills.iter().chain(&plan.of_cluster).map(|drill| drill.event).collect::<Vec<_>>(),
             "not_run": plan.not_run,
             "gaps": plan.gaps,
             "growth": self.growth,

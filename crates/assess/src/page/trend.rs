@@ -46,6 +46,6 @@ pub fn trend(points: &[Point], colour: bool) -> String {
         let table = Table::new(&columns, history.iter().map(line));
         group![Main.titled(name, table), since(latest, Format::Terminal)]
     };
-    let names = std::collections::BTreeSet::from_iter(points.iter().map(|point| &point.deployment));
+    let names: std::collections::BTreeSet<_> = points.iter().map(|point| &point.deployment).collect();
     terminal::render(&each(names, of_deployment), colour)
 }

@@ -57,7 +57,7 @@ pub fn without_files(writer: &Writer, event: Event, fault: &Fault) -> String {
 
 fn expecting(objective: Option<ObjectiveId>) -> Node {
     let ids = [InvariantId::NoLostWrites.name()].into_iter().chain(objective.map(ObjectiveId::name));
-    map! { "expect" => Vec::from_iter(ids) }
+    map! { "expect" => ids.collect::<Vec<_>>() }
 }
 
 fn takes_over_within(limit: Span) -> Node {

@@ -104,7 +104,9 @@ pub fn autopilot(event: Event, deployment: &Deployment) -> Option<Autopilot> {
     if shortened_wait(event, deployment).is_some() {
         options.dead_server_last_contact_threshold = Some(DEAD_AFTER);
     }
-    options.server_stabilization_time.take_if(|_| event == Event::NodesReplaced);
+    if event == Event::NodesReplaced {
+        options.server_stabilization_time = None;
+    }
     Some(options)
 }
 

@@ -22,8 +22,8 @@ const PROGRAM: &str = "moto_server";
 /// Its place in the cache, beside the client programs that users install there.
 const IN_CACHE: &str = "clients/bin/moto_server";
 const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
-const ASK_EVERY: Duration = Duration::from_millis(50);
-const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+const POLL_EVERY: Duration = Duration::from_millis(50);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
 /// The program reads from this header which service is meant. It does not check the signature.
 const SIGNED: &str = "AWS4-HMAC-SHA256 Credential=testing/20250101/us-east-1/kms/aws4_request, \
                       SignedHeaders=host, Signature=0";
@@ -70,7 +70,7 @@ impl AwsKms {
         command.stdout(log.try_clone().map_err(failed)?).stderr(log).current_dir(private);
         let process = ChildProcess::spawn(command, Signal::KILL).map_err(failed)?;
         let client = external_http::client(RootCertStore::empty()).map_err(failed)?.no_proxy();
-        let http = client.timeout(ANSWER_WITHIN).pool_max_idle_per_host(0).build().map_err(failed)?;
+        let http = client.timeout(RESPONSE_WITHIN).pool_max_idle_per_host(0).build().map_err(failed)?;
         let mut kms = Self { process, port, http };
         let key = kms.first_key().await?;
         kms.call("CreateAlias", json!({ "AliasName": AWS_KEY, "TargetKeyId": key })).await?;
@@ -114,7 +114,7 @@ impl AwsKms {
             if let Some(status) = self.process.ended() {
                 return Err(failed(format!("it ended with {}", describe(status))));
             }
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(POLL_EVERY).await;
         }
     }
 

@@ -97,7 +97,7 @@ impl KmsFront {
         let parts: Vec<_> = parts.filter(|part| !part.is_empty()).collect();
         match parts.strip_prefix(&["root"]).unwrap_or(&parts) {
             [.., "auth", "token", "renew-self"] if self.short_token.issued.get().is_some() => {
-                let (status, mut renewed) = self.ask("auth/token/renew-self", body).await?;
+                let (status, mut renewed) = self.forward("auth/token/renew-self", body).await?;
                 if let Some(real) = renewed.pointer_mut("/auth/client_token") {
                     *real = token.into();
                 }
@@ -156,10 +156,10 @@ impl KmsFront {
     async fn use_key(&self, operation: &str, identity: &str, text: &str) -> Reply {
         let input = if operation == "encrypt" { "plaintext" } else { "ciphertext" };
         let body = json!({ input: text, "associated_data": BASE64_STANDARD.encode(identity) });
-        self.ask(&format!("{MOUNT}/{operation}/{KEY}"), &body).await
+        self.forward(&format!("{MOUNT}/{operation}/{KEY}"), &body).await
     }
 
-    async fn ask(&self, path: &str, body: &Value) -> Reply {
+    async fn forward(&self, path: &str, body: &Value) -> Reply {
         let short = self.short_token.issued.get().map(|token| self.transit.with_token(token));
         let response = short.as_ref().unwrap_or(&self.transit).call(Method::PUT, path, Some(body)).await;
         response.map(|response| (response.status, response.body)).map_err(io::Error::other)

@@ -38,8 +38,8 @@ const FAILS_FOR: Duration = Duration::from_secs(4);
 /// Prometheus takes up its targets within this time.
 const DISCOVERS_WITHIN: Duration = Duration::from_secs(15);
 const READY_WITHIN: Duration = Duration::from_secs(30);
-const ASK_EVERY: Duration = Duration::from_millis(200);
-const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+const POLL_EVERY: Duration = Duration::from_millis(200);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(5);
 
 #[derive(Debug, thiserror::Error)]
 pub enum PrometheusError {
@@ -237,7 +237,7 @@ impl Prometheus {
             .env("GOMAXPROCS", "1");
         let process = ChildProcess::spawn(command, Signal::KILL).map_err(failed("start it"))?;
         let client = external_http::client(RootCertStore::empty()).map_err(failed("start it"))?;
-        let http = client.no_proxy().timeout(ANSWER_WITHIN).build().map_err(failed("start it"))?;
+        let http = client.no_proxy().timeout(RESPONSE_WITHIN).build().map_err(failed("start it"))?;
         Ok(Self { process, port, folder, http, scraping })
     }
 
@@ -278,7 +278,7 @@ impl Prometheus {
                     return Ok(targets);
                 }
             }
-            tokio::time::sleep(ASK_EVERY).await;
+            tokio::time::sleep(POLL_EVERY).await;
         }
     }
 
@@ -295,7 +295,7 @@ impl Prometheus {
 
     #[doc(hidden)]
     pub async fn targets(&self) -> Result<Vec<Target>, PrometheusError> {
-        let data = self.ask("targets?state=active").await?;
+        let data = self.request("targets?state=active").await?;
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let target = |target: &Value| {
             let whole = text(&target["scrapeUrl"]);
@@ -325,14 +325,14 @@ impl Prometheus {
     /// Whether the expression has a result now.
     #[doc(hidden)]
     pub async fn holds(&self, expr: &str) -> Result<bool, PrometheusError> {
-        let data = self.ask(&format!("query?query={}", encoded(expr))).await?;
+        let data = self.request(&format!("query?query={}", encoded(expr))).await?;
         Ok(data["result"].as_array().is_some_and(|series| !series.is_empty()))
     }
 
     /// # Errors
     /// Prometheus does not respond.
     pub async fn rules(&self) -> Result<RulesSeen, PrometheusError> {
-        let data = self.ask("rules?type=alert").await?;
+        let data = self.request("rules?type=alert").await?;
         let mut seen = RulesSeen { active: Vec::new(), broken: Vec::new() };
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
         let groups = data["groups"].as_array().into_iter().flatten();
@@ -358,7 +358,7 @@ impl Prometheus {
     /// # Errors
     /// Prometheus does not respond.
     pub async fn metrics(&self) -> Result<Vec<String>, PrometheusError> {
-        let data = self.ask("label/__name__/values").await?;
+        let data = self.request("label/__name__/values").await?;
         let names = data.as_array().into_iter().flatten();
         Ok(names.filter_map(|name| name.as_str().map(str::to_owned)).collect())
     }
@@ -366,7 +366,7 @@ impl Prometheus {
     /// Whether any series has matched this selector so far.
     #[doc(hidden)]
     pub async fn has_series(&self, selector: &str) -> Result<bool, PrometheusError> {
-        let data = self.ask(&format!("series?match[]={}", encoded(selector))).await?;
+        let data = self.request(&format!("series?match[]={}", encoded(selector))).await?;
         Ok(data.as_array().is_some_and(|series| !series.is_empty()))
     }
 
@@ -377,7 +377,7 @@ impl Prometheus {
         put_whole(&self.folder.join(JOINED), text.as_bytes(), 0o600).map_err(failed("add a node"))
     }
 
-    async fn ask(&self, what: &str) -> Result<Value, PrometheusError> {
+    async fn request(&self, what: &str) -> Result<Value, PrometheusError> {
         let doing = format!("ask it for {}", what.split('?').next().unwrap_or(what));
         let url = format!("http://127.0.0.1:{}/api/v1/{what}", self.port.port());
         let response = self.http.get(url).send().await.map_err(failed(&doing))?;

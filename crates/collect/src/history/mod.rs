@@ -151,9 +151,8 @@ async fn mark_outages_with_writes_uncertain(
     step: i64,
 ) -> Result<()> {
     let outages = history.incidents.iter().map(|incident| incident.outage.0.as_secs() as i64).zip(0..);
-    let long = BTreeSet::<(i64, usize)>::from_iter(
-        outages.filter(|(length, _)| *length > History::ELECTION_MAX_S + step),
-    );
+    let long: BTreeSet<(i64, usize)> =
+        outages.filter(|(length, _)| *length > History::ELECTION_MAX_S + step).collect();
     let query = scope.gauge("raft_storage_stats_applied_index", "");
     for (length, index) in long.into_iter().rev().take(OUTAGES_CHECKED_MAX) {
         let from = history.incidents[index].at.as_second();

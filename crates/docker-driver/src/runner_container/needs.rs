@@ -54,10 +54,14 @@ pub async fn files(request: &mut RunRequest) -> Result<RunnerFiles> {
     let installed = request.postgres.take();
     let postgres = if scenario.uses_a_database() { installed } else { None };
     request.postgres = postgres.map(|installation| files.add_postgres(&installation)).transpose()?;
-    request.prometheus.take_if(|_| scenario.alerts.is_none());
+    if scenario.alerts.is_none() {
+        request.prometheus = None;
+    }
     let mut programs: Vec<_> = request.prometheus.clone().into_iter().collect();
     if let BackendChoice::Docker { here, .. } = &mut request.backend {
-        here.take_if(|_| scenario.blueprint.seal.kind != SealKind::Transit);
+        if scenario.blueprint.seal.kind != SealKind::Transit {
+            *here = None;
+        }
         programs.extend(here.clone());
     }
     for nginx in scenario.deployment.client_path.balancers.iter().filter(|it| it.kind.is_nginx()) {

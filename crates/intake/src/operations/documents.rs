@@ -79,11 +79,15 @@ fn workload(object: &Node, reader: &mut Reader) {
         {
             *job = BackupJob { uncertainty: job.uncertainty, is_in_container: true, ..whole };
         }
-        job.file.take_if(|_| has_several);
+        if has_several {
+            job.file = None;
+        }
         let may_send =
             pod.list("containers").iter().any(|container| container.get("command").is_none() && has_several)
                 || pod.list("volumes").iter().any(|volume| volume.get("csi").or(volume.get("nfs")).is_some());
-        job.never_sent.take_if(|_| may_send);
+        if may_send {
+            job.never_sent = None;
+        }
         job.flaws.no_deadline = can_hang(object, pod);
         if job.file.as_ref().is_some_and(|file| !is_kept(&file.value, pod)) {
             job.uncertainty =

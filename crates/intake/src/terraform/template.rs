@@ -174,7 +174,9 @@ fn insert(value: &Value, line: usize, text: &mut Text) {
 
 /// Notes a doubt about which lines the text has.
 fn note(uncertainty: Uncertainty, text: &mut Text) {
-    text.certain_part.take_if(|_| uncertainty.is_some());
+    if uncertainty.is_some() {
+        text.certain_part = None;
+    }
     text.uncertainty = text.uncertainty.take().or(uncertainty);
 }
 

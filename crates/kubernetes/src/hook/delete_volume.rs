@@ -92,10 +92,11 @@ mod tests {
         let volume = |name| json!({ "name": name, "persistentVolumeClaim": { "claimName": format!("{name}-vault-0") } });
         let server = json!({
             "name": "vault",
-            "env": Vec::from_iter(raft_path.map(|path| json!({ "name": "VAULT_RAFT_PATH", "value": path }))),
-            "volumeMounts": Vec::from_iter(volumes.iter().map(mount)),
+            "env": raft_path.map(|path| json!({ "name": "VAULT_RAFT_PATH", "value": path })).into_iter().collect::<Vec<_>>(),
+            "volumeMounts": volumes.iter().map(mount).collect::<Vec<_>>(),
         });
-        let spec = json!({ "containers": [server], "volumes": Vec::from_iter(volumes.iter().map(volume)) });
+        let spec =
+            json!({ "containers": [server], "volumes": volumes.iter().map(volume).collect::<Vec<_>>() });
         let pod: Pod =
             serde_json::from_value(json!({ "metadata": { "name": "vault-0" }, "spec": spec })).unwrap();
         data_claim(&pod, &pod.spec.as_ref().unwrap().containers[0]).map(str::to_owned)

@@ -90,7 +90,7 @@ impl WorkloadDriver for DatabaseWork {
                 Some(done)
             }
             Workload::DatabaseRevokePrefix => Some(self.revoke_prefix(client, draw, deadline).await),
-            _ => Some(self.ask(client, draw, deadline).await),
+            _ => Some(self.request_credentials(client, draw, deadline).await),
         }
     }
 
@@ -107,7 +107,12 @@ impl DatabaseWork {
         &self.plan.roles[(draw >> 16) as usize % self.plan.roles.len()]
     }
 
-    async fn ask(&self, client: &LoadClient, draw: u64, deadline: Duration) -> OperationResult {
+    async fn request_credentials(
+        &self,
+        client: &LoadClient,
+        draw: u64,
+        deadline: Duration,
+    ) -> OperationResult {
         let role = self.role(draw);
         let token = match self.plan.leases.token_ttl() {
             None => self.keys.any_tenant(draw).token.clone(),

@@ -37,7 +37,7 @@ pub fn down(state_root: &Path, name: Option<&str>) -> Result<(String, Down), UpE
         folder.remove()?;
         return Ok((name, Down::WasDead));
     }
-    ask_to_end(&folder)?;
+    request_shutdown(&folder)?;
     let began = Instant::now();
     loop {
         if let Some(_lock) = folder.try_lock()? {
@@ -56,7 +56,7 @@ pub fn down(state_root: &Path, name: Option<&str>) -> Result<(String, Down), UpE
     }
 }
 
-fn ask_to_end(folder: &UpFolder) -> Result<(), UpError> {
+fn request_shutdown(folder: &UpFolder) -> Result<(), UpError> {
     let failed = |reason: String| UpError::Failed(format!("cannot stop `{}`: {reason}", folder.name()));
     let holder = holder(&folder.lock_file()).map_err(|error| failed(error.into()))?;
     if let Some(UpState::Ready(up)) = folder.state()

@@ -138,7 +138,7 @@ pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) 
     let has_steps = !plan.instructions.steps.is_empty();
     let ids = (1..).zip(&plan.cluster.nodes).map(|(number, node)| format!("n{number} is {}", node.name()));
     let evidence = group![
-        Small.text(format!("In findings and logs, {}.", Vec::from_iter(ids).join(", "))),
+        Small.text(format!("In findings and logs, {}.", ids.collect::<Vec<_>>().join(", "))),
         each(sections::details(whole), |topic| topic.folded(format).into()),
     ];
     group![

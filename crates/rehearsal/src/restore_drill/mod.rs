@@ -46,7 +46,7 @@ use vaultquake_run::snapshot_copy::Joining;
 
 const CLOCK_BEFORE_S: i64 = 3600;
 const SERVES_WITHIN: Duration = Duration::from_secs(5 * 60);
-const ASK_EVERY: Duration = Duration::from_millis(100);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 
 /// Fails only if the keys are wrong. Every other failure is among the facts.
 pub async fn restore_drill(
@@ -152,7 +152,7 @@ async fn time_voters(sandbox: &Sandbox, progress: &dyn Progress) -> Result<Serve
             let client = Client::new(&node.endpoint)?.with_token(&formed.access.root_token);
             let what = format!("{} serves a request with a token", node.id);
             let serves = || async { Ok(client.get("auth/token/lookup-self").await?) };
-            wait_until(&what, SERVES_WITHIN, ASK_EVERY, serves).await?;
+            wait_until(&what, SERVES_WITHIN, POLL_EVERY, serves).await?;
         }
         Ok(began.elapsed())
     });

@@ -90,7 +90,7 @@ pub(super) async fn read_all(
         let counter = Counter::new("decrypt every entry", contents.entries() as usize, progress);
         let entries = stream::poll_fn(|context| receiver.poll_recv(context));
         let mut findings = entries
-            .map(async |entry| (ask(server, &entry, contents, &silent).await, entry))
+            .map(async |entry| (read_entry(server, &entry, contents, &silent).await, entry))
             .buffered(AT_ONCE);
         let mut read = ReadBack::default();
         let mut keys = Vec::new();
@@ -110,7 +110,7 @@ pub(super) async fn read_all(
     Ok(read)
 }
 
-async fn ask(server: &Server, entry: &Entry, contents: &Contents, silent: &Cell<usize>) -> Finding {
+async fn read_entry(server: &Server, entry: &Entry, contents: &Contents, silent: &Cell<usize>) -> Finding {
     if !entry.is_utf8 || !is_clean(&entry.key) {
         return Finding::Not(Unread::NoUrl);
     }

@@ -32,7 +32,7 @@ use vaultquake_model::{Inventory, UpgradeSide};
 const LOG: &str = "migration.log";
 const MIGRATES_WITHIN: Duration = Duration::from_secs(12 * 3600);
 const PROGRESS_EVERY: Duration = Duration::from_secs(15);
-const ASK_EVERY: Duration = Duration::from_millis(100);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 /// `operator migrate` logs each key, and its error last.
 const TAIL_BYTES: u64 = 64 << 10;
 
@@ -126,7 +126,7 @@ impl<'m> MigratedNode<'m> {
             self.cluster.start(&self.store.node).await?;
             unseal(&client, &copied.access(), within).await?;
             let is_active = || async { Ok(client.get("sys/health").await?) };
-            wait_until("the server is active", within, ASK_EVERY, is_active).await?;
+            wait_until("the server is active", within, POLL_EVERY, is_active).await?;
             let took = began.elapsed();
             match self.root_token.take() {
                 Some(token) => Ok((token, took)),

@@ -45,7 +45,9 @@ impl Writer {
             Block::Paragraph(_, text) if depth > 0 => self.item(depth, self.text(text)),
             Block::Paragraph(_, text) => self.paragraph(self.text(text)),
             Block::List(items) | Block::Numbered(items) => {
-                self.out += if depth == 0 && !items.is_empty() { "\n" } else { "" };
+                if depth == 0 && !items.is_empty() {
+                    self.out.push('\n');
+                }
                 for (text, body) in items {
                     self.item(depth, self.text(text));
                     self.block(body, depth + 1);
@@ -65,7 +67,10 @@ impl Writer {
     }
 
     fn paragraph(&mut self, markdown: String) {
-        self.out += &format!("{}{markdown}\n", if self.out.is_empty() { "" } else { "\n" });
+        if !self.out.is_empty() {
+            self.out.push('\n');
+        }
+        self.out += &format!("{markdown}\n");
     }
 
     fn script(&mut self, lines: &[String]) {

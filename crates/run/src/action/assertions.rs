@@ -16,7 +16,7 @@ impl ActionContext {
         for (number, expectation) in expectations.iter().enumerate() {
             for index in self.all_of(&expectation.on).await {
                 let node = &self.context.cluster.nodes()[index];
-                asked.push(self.ask_node(number, expectation, node, at_end));
+                asked.push(self.check_node(number, expectation, node, at_end));
             }
         }
         join_all(asked).await;
@@ -32,7 +32,7 @@ impl ActionContext {
         }
     }
 
-    async fn ask_node(&self, number: usize, expectation: &Assertion, node: &Node, at_end: bool) {
+    async fn check_node(&self, number: usize, expectation: &Assertion, node: &Node, at_end: bool) {
         let journal = &self.context.journal;
         let within = if at_end { Duration::ZERO } else { expectation.within.0 };
         let began = Instant::now();

@@ -27,7 +27,7 @@ pub(super) fn role_options(id: &str, role: &ClientRole, setting: &ClientEnvironm
     let has_load = scenario.load.iter().any(|load| load.route == Route::Service(id.to_owned()));
     let tenants = setting.access.tenants.iter().take(if has_load { usize::MAX } else { 1 });
     let policies = tenants.flat_map(|tenant| tenant_policies(approle, prefix, &tenant.tenant_id));
-    let mut body = json!({ "token_policies": Vec::from_iter(policies) });
+    let mut body = json!({ "token_policies": policies.collect::<Vec<_>>() });
     let mut options = role.clone();
     options
         .token_ttl

@@ -28,7 +28,7 @@ const KEPT_TTL: &str = "60m";
 const REVOKED_TTL: Duration = Duration::from_secs(30 * 60);
 /// A quiet machine needs some seconds, and a busy one may need minutes.
 const MADE_WITHIN: Duration = Duration::from_secs(600);
-const ANSWER_WITHIN: Duration = Duration::from_secs(10);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
 const COUNT_EVERY: Duration = Duration::from_millis(500);
 /// The time within which the leases must be gone after their revocation or expiry.
@@ -67,7 +67,7 @@ impl Nodes {
     /// Sends a request to the current leader. `None` without a leader or without a response in time.
     async fn lead(&self, method: Method, path: &str, body: Option<&Value>) -> Option<Response> {
         let client = &self.clients[self.view.leader()?];
-        timeout(ANSWER_WITHIN, client.call(method, path, body)).await.ok()?.ok()
+        timeout(RESPONSE_WITHIN, client.call(method, path, body)).await.ok()?.ok()
     }
 
     /// Repeats a request to the current leader until it succeeds. Returns whether it did in time.
@@ -130,7 +130,7 @@ impl LeaseStorm {
         let [storm, kept] = ["storm", "kept"].map(|what| format!("{}vq-{what}-{id}", context.prefix));
         for role in [&storm, &kept] {
             let settings = || json!({ "orphan": true, "renewable": false, "token_type": "service" });
-            let until = Instant::now() + ANSWER_WITHIN;
+            let until = Instant::now() + RESPONSE_WITHIN;
             if !nodes.retry(&format!("auth/token/roles/{role}"), settings, until).await {
                 return Err(FaultError::NotApplicable(format!("the role {role} could not be created")));
             }
@@ -299,7 +299,7 @@ impl LoginStorm {
                 for turn in number as usize.. {
                     let client = &nodes.clients[turn % nodes.clients.len()];
                     let asked = client.call(Method::POST, &path, Some(&body));
-                    if let Ok(Ok(response)) = timeout(ANSWER_WITHIN, asked).await
+                    if let Ok(Ok(response)) = timeout(RESPONSE_WITHIN, asked).await
                         && response.is_success()
                     {
                         return true;

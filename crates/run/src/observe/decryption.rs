@@ -92,7 +92,7 @@ impl Asking<'_> {
             }
             let mut opened = Vec::new();
             for batch in left.chunks(BATCH) {
-                let Some(reply) = self.ask(batch).await else { break };
+                let Some(reply) = self.decrypt_batch(batch).await else { break };
                 opened.extend(reply.plaintexts.iter().map(|(number, _)| *number));
                 refused.extend(reply.refused);
                 if !reply.plaintexts.is_empty() {
@@ -116,7 +116,7 @@ impl Asking<'_> {
     }
 
     /// `None` without a clear response.
-    async fn ask(&self, batch: &[Arc<Ciphertext>]) -> Option<BatchResponse> {
+    async fn decrypt_batch(&self, batch: &[Arc<Ciphertext>]) -> Option<BatchResponse> {
         let input: Vec<_> = batch.iter().map(|one| json!({ "ciphertext": one.text })).collect();
         let body = json!({ "batch_input": input }).to_string();
         let response =

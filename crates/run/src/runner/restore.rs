@@ -28,7 +28,7 @@ use vaultquake_model::{Event, RestoreInto, Scenario, bail};
 /// After a restore the server seals itself. It is unsealed with the keys of the snapshot and then elects
 /// itself.
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
-const ASK_EVERY: Duration = Duration::from_millis(100);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 const LEADER_WITHIN: Duration = Duration::from_secs(15);
 
 /// Returns the active node, and an operator's client of it.
@@ -181,7 +181,7 @@ impl Restoring<'_> {
     async fn wait_until_served(&self, testbed: &Testbed, node: &Node) -> Result<(), ClientError> {
         let client = Client::new(&node.endpoint)?;
         let operator = client.with_token(&self.access.root_token);
-        wait_until("the restored store is served", SERVES_WITHIN, ASK_EVERY, || async {
+        wait_until("the restored store is served", SERVES_WITHIN, POLL_EVERY, || async {
             for node in testbed.cluster.nodes() {
                 let client = Client::new(&node.endpoint)?;
                 let status = client.get("sys/seal-status").await?;

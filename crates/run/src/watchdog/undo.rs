@@ -44,7 +44,7 @@ const LEADER_WITHIN: Duration = Duration::from_secs(90);
 const ATTEMPTS: u32 = 4;
 const AGAIN_AFTER: Duration = Duration::from_secs(2);
 const EVERY: Duration = Duration::from_millis(100);
-const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 
 impl AttachRecord {
     pub fn write(&self, folder: &RunFolder) -> Result<(), vaultquake_model::record::RecordError> {
@@ -285,7 +285,7 @@ async fn manual_steps(cluster: &AttachCluster, id: &NodeId) -> String {
     let Some(node) = cluster.node(id) else { return String::new() };
     let url = &node.endpoint.url;
     let status = async { Client::new(&node.endpoint).ok()?.get("sys/seal-status").await.ok() };
-    match tokio::time::timeout(ANSWER_WITHIN, status).await.ok().flatten() {
+    match tokio::time::timeout(RESPONSE_WITHIN, status).await.ok().flatten() {
         // No key unseals a node that was removed.
         Some(status) if status.body["removed_from_cluster"] == true => String::new(),
         Some(status) if status.body["sealed"] == true => format!(

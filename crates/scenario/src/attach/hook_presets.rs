@@ -63,24 +63,21 @@ pub(crate) fn in_kubernetes(details: &Details, namespace: &str) -> Commands {
     let nodes = drain.map(|nodes| format!(" --nodes {nodes}{data}")).unwrap_or_default();
     let image = image.map(|image| format!(" --image {image}")).unwrap_or_default();
     let cuts = if *chaos_mesh { " --chaos-mesh" } else { "" };
-    let drains = drain.map(|_| [HookName::Drain, HookName::HealDrain]).into_iter().flatten();
-    let loses = if *deletes_volumes { Some(HookName::LoseVolume) } else { None };
-    let command = |hook: HookName| {
-        let name = hook.name();
-        let nodes = nodes.as_str();
-        (
-            hook,
-            format!(
-                "\"$VQ_PROGRAM\" kube-hook {name} {context}--namespace {namespace} --pod \
-                 {ID}{nodes}{image}{cuts}"
-            ),
-        )
-    };
-    let applications = format!(
-        "exec \"$VQ_PROGRAM\" kube-hook run-applications {context}--namespace {namespace} --pod {ID}"
-    );
-    let of_faults = IN_KUBERNETES.into_iter().chain(drains).chain(loses).map(command);
-    of_faults.chain([(HookName::RunApplications, applications)]).collect()
+    let mut hooks = IN_KUBERNETES.to_vec();
+    if drain.is_some() {
+        hooks.extend([HookName::Drain, HookName::HealDrain]);
+    }
+    if *deletes_volumes {
+        hooks.push(HookName::LoseVolume);
+    }
+    let pod = format!("{context}--namespace {namespace} --pod {ID}");
+    let mut commands = Commands::new();
+    for hook in hooks {
+        commands.insert(hook, format!("\"$VQ_PROGRAM\" kube-hook {} {pod}{nodes}{image}{cuts}", hook.name()));
+    }
+    commands
+        .insert(HookName::RunApplications, format!("exec \"$VQ_PROGRAM\" kube-hook run-applications {pod}"));
+    commands
 }
 
 const IN_KUBERNETES: [HookName; 10] = [

@@ -137,8 +137,8 @@ pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
             let is_implied = matches!(&hosts.listed[..], [only]
                 if *only == NodeHost { config: only.config.clone(), ..NodeHost::default() });
             map! {
-                "config" => Vec::from_iter(config.paths.iter().map(|path| path.to_string_lossy())),
-                "hosts" => (!is_implied).then(|| Vec::from_iter(hosts.listed.iter().map(NodeHost::to_entry))),
+                "config" => config.paths.iter().map(|path| path.to_string_lossy()).collect::<Vec<_>>(),
+                "hosts" => (!is_implied).then(|| hosts.listed.iter().map(NodeHost::to_entry).collect::<Vec<_>>()),
                 "first_host" => (hosts.first > 0).then_some(hosts.first + 1),
             }
         }

@@ -21,7 +21,7 @@ pub enum Consent {
     Silent,
 }
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(1);
 
 /// The `cluster_id` in each node's `sys/health`; `None` if the node does not respond or is sealed.
 pub async fn read_cluster_ids(nodes: &[Node]) -> Vec<(NodeId, Option<String>)> {
@@ -36,7 +36,7 @@ pub async fn read_cluster_ids(nodes: &[Node]) -> Vec<(NodeId, Option<String>)> {
 /// The body of `sys/health`, whatever the status of the response.
 pub async fn health(node: &Node) -> Option<serde_json::Value> {
     let client = Client::new(&node.endpoint).ok()?;
-    let response = tokio::time::timeout(ANSWER_WITHIN, client.call(Method::GET, "sys/health", None)).await;
+    let response = tokio::time::timeout(RESPONSE_WITHIN, client.call(Method::GET, "sys/health", None)).await;
     Some(response.ok()?.ok()?.body)
 }
 

@@ -15,7 +15,7 @@ use vaultquake_model::{HookName, NodeId};
 const UNDO_AFTER: &str = "VQ_UNDO_AFTER_S";
 const SHIFT: &str = "VQ_SHIFT_S";
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 const CLOCK_SEEN_WITHIN: Duration = Duration::from_secs(10);
 /// Time synchronisation may need a while.
 const CLOCK_RIGHT_WITHIN: Duration = Duration::from_secs(60);
@@ -55,7 +55,7 @@ impl Hosts for AttachCluster {
         undo_after: Duration,
     ) -> Result<FaultEvidence, ClusterError> {
         let (node, _) = self.find(id)?;
-        shows_clock(node, 0, ANSWER_WITHIN)
+        shows_clock(node, 0, RESPONSE_WITHIN)
             .await
             .map_err(|error| ClusterError::NotApplicable(error.into()))?;
         let (_, spec, intent) =

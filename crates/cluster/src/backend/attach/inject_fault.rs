@@ -16,7 +16,7 @@ use vaultquake_model::record::RecordError;
 use vaultquake_model::{AttachNode, AttachSource, HookName, NodeId};
 
 /// A node must respond within this time, both before it is disturbed and after it is healed.
-const ANSWER_WITHIN: Duration = Duration::from_secs(2);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 /// A paused node must leave a request unanswered for this long.
 const HANG_DEADLINE: Duration = Duration::from_secs(1);
 const GONE_WITHIN: Duration = Duration::from_secs(10);
@@ -120,7 +120,7 @@ impl AttachCluster {
         if let Some(missing) = missing.into_iter().find(|hook| !spec.hooks.contains_key(hook)) {
             return Err(ClusterError::NotApplicable(no_hook(spec, missing, self.file.source())));
         }
-        let before = react(node, ANSWER_WITHIN).await;
+        let before = react(node, RESPONSE_WITHIN).await;
         if before != Reaction::Answers {
             let shown = before.describe();
             return Err(ClusterError::NotApplicable(format!("{id} was not running before: it {shown}")));
@@ -152,14 +152,14 @@ impl AttachCluster {
         let (within, deadline) = match harm {
             OpenFault::Pause => (GONE_WITHIN, HANG_DEADLINE),
             OpenFault::Stop | OpenFault::Evict | OpenFault::Drain | OpenFault::LoseVolume => {
-                (STOPPED_WITHIN, ANSWER_WITHIN)
+                (STOPPED_WITHIN, RESPONSE_WITHIN)
             }
-            _ => (GONE_WITHIN, ANSWER_WITHIN),
+            _ => (GONE_WITHIN, RESPONSE_WITHIN),
         };
         // The node is watched while the hook runs, because a supervisor may start it again before the hook
         // ends. A busy node may be silent for a moment, so this counts only closed ports.
         let is_closed = |reaction: Reaction| harm != OpenFault::Pause && reaction == Reaction::Refuses;
-        let watching = react_until(node, HOOK_WITHIN, ANSWER_WITHIN, is_closed);
+        let watching = react_until(node, HOOK_WITHIN, RESPONSE_WITHIN, is_closed);
         let mut acting = pin!(self.act(&self.hooks, hook, spec, intent));
         let (ran, closed) = tokio::select! {
             seen = watching => (acting.await?, seen.ok()),
@@ -212,7 +212,7 @@ impl AttachCluster {
         up: &str,
     ) -> Result<FaultEvidence, ClusterError> {
         let (node, spec) = self.find(id)?;
-        match react(node, ANSWER_WITHIN).await {
+        match react(node, RESPONSE_WITHIN).await {
             Reaction::Answers => {
                 return Err(ClusterError::NotApplicable(format!("{id} is {up}: it answers")));
             }
@@ -226,7 +226,7 @@ impl AttachCluster {
         let began = Instant::now();
         let ran = self.run_hook(&self.hooks, hook, spec, |_| Ok(())).await?;
         let responses = |reaction| reaction == Reaction::Answers;
-        match react_until(node, BACK_WITHIN, ANSWER_WITHIN, responses).await {
+        match react_until(node, BACK_WITHIN, RESPONSE_WITHIN, responses).await {
             Ok(reaction) => Ok(self.evidence(hook, id, began, ran, reaction)),
             Err(reaction) => Err(ClusterError::Failed(format!(
                 "hook `{}` exited 0 but {id} does not answer within {} s: it {}",
@@ -251,7 +251,7 @@ impl AttachCluster {
 /// Waits until a node that was asked to stop has done so, or responds again with `version`. Returns what it
 /// does, in words.
 async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> {
-    match react(node, ANSWER_WITHIN).await {
+    match react(node, RESPONSE_WITHIN).await {
         Reaction::Answers => {}
         gone if gone.is_gone() => return Ok(gone.describe().to_owned()),
         unknown => return Err(format!("it {}", unknown.describe())),

@@ -14,7 +14,7 @@ use vaultquake_client::Client;
 use vaultquake_model::error::Result;
 use vaultquake_model::{NodeId, bail};
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(1);
 const LOOK_EVERY: Duration = Duration::from_millis(200);
 /// A follower gets an entry within milliseconds. One that lacks it for this long is cut off.
 const MISSED_FOR: Duration = Duration::from_secs(2);
@@ -132,7 +132,8 @@ impl<'a> Contact<'a> {
 
     async fn silent(&self, leader: &Client) -> Option<Duration> {
         let leader = leader.with_token(self.token.as_ref()?);
-        let asked = tokio::time::timeout(ANSWER_WITHIN, leader.get("sys/storage/raft/autopilot/state")).await;
+        let asked =
+            tokio::time::timeout(RESPONSE_WITHIN, leader.get("sys/storage/raft/autopilot/state")).await;
         last_contact(&asked.ok()?.ok()?.body["data"]["servers"], self.node)
     }
 }
@@ -191,7 +192,7 @@ impl NodeStates {
 }
 
 async fn standing(client: &Client) -> Option<Value> {
-    let asked = tokio::time::timeout(ANSWER_WITHIN, client.get("sys/leader")).await;
+    let asked = tokio::time::timeout(RESPONSE_WITHIN, client.get("sys/leader")).await;
     Some(asked.ok()?.ok()?.body)
 }
 

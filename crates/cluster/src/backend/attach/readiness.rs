@@ -8,7 +8,7 @@ use std::time::Duration;
 use vaultquake_client::{Client, TlsSettings, explain_unreachable_with};
 use vaultquake_model::AttachSource;
 
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(3);
 
 /// A sentence for each node that is not ready; empty if all are.
 pub async fn unready(nodes: &[Node]) -> Vec<String> {
@@ -24,7 +24,7 @@ async fn why_unready(node: &Node, source: AttachSource) -> Option<String> {
     let id = &node.id;
     let endpoint = &node.endpoint;
     let status = async { Client::new(endpoint).ok()?.get("sys/seal-status").await.ok() };
-    let status = tokio::time::timeout(ANSWER_WITHIN, status).await.ok().flatten();
+    let status = tokio::time::timeout(RESPONSE_WITHIN, status).await.ok().flatten();
     match status.map(|status| (status.body["initialized"].as_bool(), status.body["sealed"].as_bool())) {
         Some((Some(false), _)) => Some(format!("{id} at {} is not initialised", endpoint.url)),
         Some((_, Some(true))) => Some(format!("{id} at {} is sealed: unseal it first", endpoint.url)),

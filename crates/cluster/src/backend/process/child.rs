@@ -30,10 +30,10 @@ pub fn spawn_server_with_run(
     log: &Path,
     run: &Path,
 ) -> io::Result<ChildProcess> {
-    const THERE: &str = r#"if [ -S /dev/log ]; then mount --bind "$0/syslog" /dev/log; fi
+    const MOUNT_AND_START: &str = r#"if [ -S /dev/log ]; then mount --bind "$0/syslog" /dev/log; fi
         mount --bind "$0" /run && exec "$@""#;
     let mut command = Command::new("/usr/bin/unshare");
-    command.args(["--mount", "--", "sh", "-c", THERE]).arg(run).arg(binary);
+    command.args(["--mount", "--", "sh", "-c", MOUNT_AND_START]).arg(run).arg(binary);
     ChildProcess::spawn(as_server(command, config, log)?, Signal::KILL)
 }
 

@@ -82,7 +82,7 @@ impl Fetcher {
 
     pub fn small_file(&self, name: &str) -> Result<Vec<u8>, ReleaseError> {
         self.runtime.block_on(async {
-            let mut response = self.ask(name).await?;
+            let mut response = self.request(name).await?;
             let mut content = Vec::new();
             while let Some(chunk) = response.chunk().await.map_err(|error| self.failed(name, error))? {
                 content.extend_from_slice(&chunk);
@@ -97,11 +97,11 @@ impl Fetcher {
 
     /// Returns as soon as the download begins.
     pub fn large_file<'a>(&'a self, name: &'a str) -> Result<PendingDownload<'a>, ReleaseError> {
-        let answer = self.runtime.block_on(self.ask(name))?;
+        let answer = self.runtime.block_on(self.request(name))?;
         Ok(PendingDownload { len: answer.content_length(), fetcher: self, name, answer })
     }
 
-    async fn ask(&self, name: &str) -> Result<Response, ReleaseError> {
+    async fn request(&self, name: &str) -> Result<Response, ReleaseError> {
         let url = self.folder.join(name);
         let url =
             url.map_err(|error| ReleaseError::Network { url: self.shown(name), why: error.to_string() })?;

@@ -8,7 +8,7 @@ use tokio_postgres::{Client, Config, NoTls};
 use vaultquake_model::error::Result;
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(3);
 
 pub struct Session {
     client: Client,
@@ -46,7 +46,7 @@ impl Session {
         query: &str,
         parameters: &[&(dyn tokio_postgres::types::ToSql + Sync)],
     ) -> Result<Vec<tokio_postgres::Row>> {
-        let asked = tokio::time::timeout(ANSWER_WITHIN, self.client.query(query, parameters)).await;
+        let asked = tokio::time::timeout(RESPONSE_WITHIN, self.client.query(query, parameters)).await;
         Ok(asked.map_err(|_| "no answer in time")??)
     }
 
@@ -74,7 +74,7 @@ pub(crate) fn try_login(config: &Config) -> BoxFuture<'_, Login> {
 }
 
 async fn log_in_and_query(config: &Config) -> Login {
-    let tried = tokio::time::timeout(CONNECT_WITHIN + ANSWER_WITHIN, async {
+    let tried = tokio::time::timeout(CONNECT_WITHIN + RESPONSE_WITHIN, async {
         let (client, connection) = connect(config).await?;
         let answered = client.simple_query("SELECT 1").await;
         connection.abort();

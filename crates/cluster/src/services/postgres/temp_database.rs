@@ -10,7 +10,7 @@ use tokio_postgres::Config;
 
 /// The name of the table.
 pub const TABLE: &str = "orders";
-const ANSWER_WITHIN: Duration = Duration::from_secs(5);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(5);
 
 pub struct TempDatabase {
     /// The operator's connection to this database.
@@ -116,7 +116,7 @@ impl TempDatabase {
             }
         };
         let unclear = |_| SqlResult::Unclear("no answer in time".to_owned());
-        tokio::time::timeout(ANSWER_WITHIN, ran).await.unwrap_or_else(unclear)
+        tokio::time::timeout(RESPONSE_WITHIN, ran).await.unwrap_or_else(unclear)
     }
 
     /// The properties of a role; `None` if there is no such role.

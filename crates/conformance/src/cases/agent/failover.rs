@@ -8,7 +8,7 @@ use std::time::{Duration, Instant};
 const ELECTED_WITHIN: Duration = Duration::from_secs(20);
 /// After it steps down, a node does not stand for election for 10 s.
 const LEADS_AGAIN_WITHIN: Duration = Duration::from_secs(40);
-const ASK_EVERY: Duration = Duration::from_millis(200);
+const POLL_EVERY: Duration = Duration::from_millis(200);
 
 pub fn register(cases: &mut Cases) {
     let meaning =
@@ -48,7 +48,7 @@ async fn leads_again(ctx: &CaseContext) {
     while began.elapsed() < LEADS_AGAIN_WITHIN {
         match one_step(ctx, began.elapsed()).await {
             Ok(true) => return,
-            Ok(false) | Err(_) => tokio::time::sleep(ASK_EVERY).await,
+            Ok(false) | Err(_) => tokio::time::sleep(POLL_EVERY).await,
         }
     }
 }

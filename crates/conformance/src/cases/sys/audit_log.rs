@@ -7,7 +7,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 const WRITTEN_WITHIN: Duration = Duration::from_secs(5);
-const ASK_EVERY: Duration = Duration::from_millis(20);
+const POLL_EVERY: Duration = Duration::from_millis(20);
 
 /// The cases share this server, and find their own requests by path.
 pub struct Audited {
@@ -80,7 +80,7 @@ impl Audited {
                         observed,
                     ));
                 }
-                _ => tokio::time::sleep(ASK_EVERY).await,
+                _ => tokio::time::sleep(POLL_EVERY).await,
             }
         }
     }

@@ -101,7 +101,7 @@ impl Values {
             "persistentVolumeClaimRetentionPolicy": "=server.persistentVolumeClaimRetentionPolicy",
             "selector": { "matchLabels": self.labels() },
             "template": { "metadata": metadata, "spec": self.pod() },
-            "volumeClaimTemplates": Vec::from_iter(claims),
+            "volumeClaimTemplates": claims.collect::<Vec<_>>(),
         });
         let mut set = self.object("StatefulSet", "", "server", json!({ "spec": spec }));
         let mut put = |field: &str, outline: Value, key: &str| {

@@ -27,35 +27,39 @@ fn is_futile(life: &Life, sent: &Requests) -> bool {
     sent.has_failed() || sent.request.is_about_node() && life.is_in_outage(sent.sent_ms)
 }
 
+/// Futile requests a second, in the window that begins at this moment.
+fn futile_rate(life: &Life, from_ms: f64) -> f64 {
+    let window = from_ms..from_ms + WINDOW_S * 1e3;
+    let futile = life.requests_in(&window).filter(|sent| is_futile(life, sent));
+    futile.map(|sent| f64::from(sent.count)).sum::<f64>() / WINDOW_S
+}
+
+/// Requests a second that did not fail, before the first outage.
+fn usual_rate(life: &Life) -> f64 {
+    let calm = life.processes[0].ms.start..life.outages.first().map_or(life.end_ms(), |outage| outage.start);
+    let served: u32 = life.requests_in(&calm).filter(|sent| !sent.has_failed()).map(|sent| sent.count).sum();
+    f64::from(served) / ((calm.end - calm.start) / 1e3).max(1.0)
+}
+
 fn judge(life: &Life, found: &mut Findings) {
-    let rate_from = |from_ms: f64| {
-        let failed = life.requests_in(&(from_ms..from_ms + WINDOW_S * 1e3)).filter(|it| is_futile(life, it));
-        failed.map(|it| f64::from(it.count)).sum::<f64>() / WINDOW_S
-    };
-    let failed = life.requests.iter().filter(|it| is_futile(life, it));
-    found.tested =
-        life.outages.iter().filter(|outage| life.requests_in(outage).any(Requests::has_failed)).count()
-            as u64;
-    let Some((peak, first)) = failed.map(|it| (rate_from(it.sent_ms), it)).max_by(|a, b| a.0.total_cmp(&b.0))
-    else {
+    let noticed = life.outages.iter().filter(|outage| life.requests_in(outage).any(Requests::has_failed));
+    found.tested = noticed.count() as u64;
+    let futile = life.requests.iter().filter(|sent| is_futile(life, sent));
+    let windows = futile.map(|first| (futile_rate(life, first.sent_ms), first));
+    let Some((peak, first)) = windows.max_by(|(one, _), (other, _)| one.total_cmp(other)) else {
         return;
     };
-    let calm = life.processes[0].ms.start..life.outages.first().map_or(life.end_ms(), |outage| outage.start);
-    let served: u32 = life.requests_in(&calm).filter(|it| !it.has_failed()).map(|it| it.count).sum();
-    let usual = f64::from(served) / ((calm.end - calm.start) / 1e3).max(1.0);
-    let what = format!(
+    let usual = usual_rate(life);
+    let mut message = format!(
         "sent up to {peak:.1} failing requests a second{}, and {usual:.1} a second before",
         life.fault_phrase("after", first.sent_ms)
     );
     if peak > FAILURES_PER_S_MAX.max(ATTEMPTS_MAX * usual) {
-        let is_redirected = first.request.is_redirected();
-        let what = if is_redirected {
-            format!("{what}. They were redirected to a leader that was gone")
-        } else {
-            what
-        };
-        found.violate(Code::AppRetryStorm, what, [first.entry])
+        if first.request.is_redirected() {
+            message += ". They were redirected to a leader that was gone";
+        }
+        found.violate(Code::AppRetryStorm, message, [first.entry]);
     } else {
-        found.note = Some(what)
+        found.note = Some(message);
     }
 }

@@ -53,14 +53,14 @@ impl RemoteRunner {
         let mut runner = Self { number, engine, channel, clock: RemoteClock::default(), in_flight: 0 };
         runner.channel.say(&briefing).await?;
         for _ in 0..FIRST_CLOCKS {
-            runner.ask_clock().await?;
+            runner.read_clock().await?;
             let news = runner.channel.hear().await?;
             runner.take(news, &[]);
         }
         Ok(runner)
     }
 
-    async fn ask_clock(&mut self) -> Result<()> {
+    async fn read_clock(&mut self) -> Result<()> {
         self.channel.say(&Order::Clock { asked_us: self.engine.us(Instant::now()) }).await
     }
 
@@ -82,7 +82,7 @@ impl RemoteRunner {
                     None => break,
                 },
                 news = self.channel.hear() => self.take(news?, lanes),
-                _ = clocks.tick() => self.ask_clock().await?,
+                _ = clocks.tick() => self.read_clock().await?,
                 _ = looks.tick() => {}
             }
         }

@@ -129,7 +129,7 @@ impl<'s> Setting<'s> {
     pub fn write_version(&self) -> Option<String> {
         let written = self.version_lines()?.written.clone();
         let versions = BTreeSet::from([written, self.version(Side::Old), self.version(Side::New)]);
-        let pattern = Vec::from_iter(versions).join("|").replace('.', "\\.");
+        let pattern = versions.into_iter().collect::<Vec<_>>().join("|").replace('.', "\\.");
         let body = format!(
             r#"local line
 for line in "${{@:3}}"; do

@@ -137,7 +137,7 @@ impl ActionContext {
     /// Queries all nodes at the same time and writes the result to the journal.
     async fn read_settings(&self, held: &Held, within: Duration, token: &str, read: SettingsRead) {
         let nodes = self.context.running_nodes();
-        let asked = nodes.iter().map(|node| self.ask_for_settings(held, within, token, node));
+        let asked = nodes.iter().map(|node| self.request_settings(held, within, token, node));
         let wrong: Vec<WrongSetting> = join_all(asked).await.into_iter().flatten().collect();
         let answered = wrong.iter().filter(|wrong| wrong.unanswered.is_none());
         let fields: BTreeSet<(&str, &str)> = answered.map(|wrong| (&*wrong.path, &*wrong.field)).collect();
@@ -151,7 +151,7 @@ impl ActionContext {
     }
 
     /// Reads each setting until the response is right or the time is over. Returns what is still wrong then.
-    async fn ask_for_settings(
+    async fn request_settings(
         &self,
         held: &Held,
         within: Duration,

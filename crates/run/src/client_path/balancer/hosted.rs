@@ -31,7 +31,7 @@ const CHECKED_WITHIN: Duration = Duration::from_secs(90);
 const REFUSED_FOR: Duration = Duration::from_secs(5);
 const TIMED_OUT_FOR: Duration = Duration::from_secs(30);
 const RESPONDS_WITHIN: Duration = Duration::from_secs(8);
-const ASK_EVERY: Duration = Duration::from_millis(250);
+const POLL_EVERY: Duration = Duration::from_millis(250);
 /// It has the names of all other servers, and refuses every connection.
 const ELSEWHERE: &str = "other-servers";
 const LOCAL_NAME_SERVER: &str = "127.0.0.53";
@@ -299,7 +299,7 @@ impl Trial<'_> {
         let mut failing_since = None;
         let mut patience = REFUSED_FOR;
         loop {
-            sleep(ASK_EVERY).await;
+            sleep(POLL_EVERY).await;
             if process.ended().is_some() {
                 return Err(self.failed("does not start", Vec::new()));
             }

@@ -22,7 +22,7 @@ const CONFIG: &str = "balancer.conf";
 /// HAProxy spreads its first checks over one interval.
 const CHECKED_WITHIN: Duration = Duration::from_secs(90);
 const SERVES_WITHIN: Duration = Duration::from_secs(20);
-const ASK_EVERY: Duration = Duration::from_millis(100);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 
 pub(super) async fn start(
     balancer: &Balancer,
@@ -129,7 +129,7 @@ where
         if began.elapsed() >= within {
             return Err(error.explain(|error| process.explain(&error.to_string())));
         }
-        tokio::time::sleep(ASK_EVERY).await;
+        tokio::time::sleep(POLL_EVERY).await;
     }
 }
 

@@ -15,7 +15,7 @@ use vaultquake_cluster::bootstrap::{Identities, login};
 use vaultquake_model::{Credential, EndRule, Event};
 
 /// How often each node is asked whether the credential is still valid.
-const ASK_EVERY: Duration = Duration::from_millis(100);
+const POLL_EVERY: Duration = Duration::from_millis(100);
 /// The same for logins, because each one creates a token.
 const LOG_IN_EVERY: Duration = Duration::from_millis(500);
 /// The watch goes on for this long after the expected end, so that it covers a failover at that moment.
@@ -103,7 +103,7 @@ impl Expire {
         let mint = Issuer::new(context, id)?;
         let subject = format!("{id}-{}", self.credential);
         let asked_ms = context.journal.now_ms();
-        let (question, made_ms) = match self.credential {
+        let (request, made_ms) = match self.credential {
             Credential::Lease => {
                 let (lease_id, made_ms) = self.lease(&mint, &subject).await?;
                 (ProbeRequest::lease(&lease_id, &context.access.root_token), made_ms)
@@ -140,10 +140,10 @@ impl Expire {
         );
         match self.end() {
             EndRule::Uses(uses) => {
-                let acts = CredentialClient::new(context, id, &subject, question)?;
+                let acts = CredentialClient::new(context, id, &subject, request)?;
                 context.in_background(acts.use_up(uses, self.ttl.0));
             }
-            _ => self.watch(&mint, &subject, question)?,
+            _ => self.watch(&mint, &subject, request)?,
         }
         let evidence = format!(
             "{} made in {:.0} ms by AppRole with a TTL of {}",
@@ -198,20 +198,20 @@ impl Expire {
         Ok(())
     }
 
-    fn watch(&self, mint: &Issuer, subject: &str, question: ProbeRequest) -> Result<(), FaultError> {
+    fn watch(&self, mint: &Issuer, subject: &str, request: ProbeRequest) -> Result<(), FaultError> {
         let (every, lives) = match self.credential {
             Credential::SecretId => (LOG_IN_EVERY, self.ttl.0),
-            Credential::RenewedToken => (ASK_EVERY, self.ttl.0 * RENEWED_TIMES),
+            Credential::RenewedToken => (POLL_EVERY, self.ttl.0 * RENEWED_TIMES),
             // After its last renewal the token lives for one more time to live.
-            Credential::PeriodicToken => (ASK_EVERY, self.ttl.0 * (RENEWED_TIMES + 1)),
-            _ => (ASK_EVERY, self.ttl.0),
+            Credential::PeriodicToken => (POLL_EVERY, self.ttl.0 * (RENEWED_TIMES + 1)),
+            _ => (POLL_EVERY, self.ttl.0),
         };
         let at_most = lives + WATCH_AFTER;
         let overtime =
             if self.credential == Credential::SecretId { SECRET_ID_OVERTIME } else { Duration::ZERO };
         let fault = mint.fault;
         let control = Arc::default();
-        Watch { fault, subject, question, every, at_least: lives, at_most, overtime, control }
+        Watch { fault, subject, request, every, at_least: lives, at_most, overtime, control }
             .start(mint.context)
     }
 

@@ -10,7 +10,7 @@ use vaultquake_model::record::Journal;
 use vaultquake_model::{CredentialAction, Event, NodeId};
 
 /// A node that has not responded by then is skipped.
-const ANSWER_WITHIN: Duration = Duration::from_secs(3);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(3);
 /// The pause before the next node is tried.
 const AGAIN_AFTER: Duration = Duration::from_millis(250);
 /// Uses begin this long after the credential was created, when every node knows it.
@@ -27,7 +27,7 @@ pub struct CredentialClient {
     clients: Vec<(NodeId, Client)>,
     fault: String,
     subject: String,
-    question: ProbeRequest,
+    request: ProbeRequest,
 }
 
 impl CredentialClient {
@@ -35,7 +35,7 @@ impl CredentialClient {
         context: &FaultContext,
         fault: &str,
         subject: &str,
-        question: ProbeRequest,
+        request: ProbeRequest,
     ) -> Result<Self, FaultError> {
         let nodes = context.running_nodes().into_iter();
         let clients = nodes.map(|node| Ok((node.id.clone(), Client::new(&node.endpoint)?)));
@@ -44,14 +44,14 @@ impl CredentialClient {
             clients: clients.collect::<Result<_, FaultError>>()?,
             fault: fault.to_owned(),
             subject: subject.to_owned(),
-            question,
+            request,
         })
     }
 
     async fn perform(&self, act: CredentialAction, turn: usize) -> ProbeResponse {
         let (node, client) = &self.clients[turn % self.clients.len()];
         let sent_ms = self.journal.now_ms();
-        let response = self.question.ask(client, ANSWER_WITHIN).await;
+        let response = self.request.send(client, RESPONSE_WITHIN).await;
         self.journal.write(Event::Acted {
             fault: self.fault.clone(),
             subject: self.subject.clone(),

@@ -14,7 +14,7 @@ use vaultquake_model::Event;
 /// After a node has clearly rejected the credential, it is queried for this much longer, because the
 /// credential must not become valid again.
 const DEAD_FOR: Duration = Duration::from_secs(2);
-const ANSWER_WITHIN: Duration = Duration::from_secs(1);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(1);
 /// Responses may be unclear for this long, although the credential is still valid.
 const ELECTION: Duration = Duration::from_secs(20);
 /// While a node's responses are unclear, its watch lasts at most this much longer. An election can be slow.
@@ -25,7 +25,7 @@ const FOR_CLOCKS_MAX: Duration = Duration::from_secs(120);
 pub struct Watch<'a> {
     pub fault: &'a str,
     pub subject: &'a str,
-    pub question: ProbeRequest,
+    pub request: ProbeRequest,
     /// How often each node is queried.
     pub every: Duration,
     /// The watch lasts at least this long.
@@ -65,7 +65,7 @@ impl Watch<'_> {
         for node in context.running_nodes() {
             let client = Client::new(&node.endpoint)?;
             let journal = context.journal.clone();
-            let question = self.question.clone();
+            let request = self.request.clone();
             let node = node.id.clone();
             let fault = self.fault.to_owned();
             let subject = self.subject.to_owned();
@@ -86,7 +86,7 @@ impl Watch<'_> {
                     ticks.tick().await;
                     let is_over = control.over.load(Ordering::Relaxed);
                     let sent_ms = journal.now_ms();
-                    let alive = question.ask(&client, ANSWER_WITHIN).await.granted;
+                    let alive = request.send(&client, RESPONSE_WITHIN).await.granted;
                     let fault = fault.clone();
                     let subject = subject.clone();
                     let node = node.clone();
@@ -138,7 +138,7 @@ mod tests {
         let watch = Watch {
             fault: "f1",
             subject: "f1-token",
-            question: ProbeRequest::token("t"),
+            request: ProbeRequest::token("t"),
             every: Duration::from_millis(50),
             at_least: Duration::ZERO,
             at_most: Duration::from_millis(100),
@@ -163,7 +163,7 @@ mod tests {
         let watch = Watch {
             fault: "f1",
             subject: "f1-child",
-            question: ProbeRequest::token("t"),
+            request: ProbeRequest::token("t"),
             every: Duration::from_millis(50),
             at_least: Duration::ZERO,
             at_most: Duration::from_secs(60),

@@ -63,7 +63,7 @@ impl ProbeRequest {
         Self { method, path: path.to_owned(), token: token.map(str::to_owned), body, refusals }
     }
 
-    pub async fn ask(&self, client: &Client, within: Duration) -> ProbeResponse {
+    pub async fn send(&self, client: &Client, within: Duration) -> ProbeResponse {
         let client = self.token.as_ref().map_or_else(|| client.clone(), |token| client.with_token(token));
         let call = client.call(self.method.clone(), &self.path, self.body.as_ref());
         let Ok(Ok(response)) = tokio::time::timeout(within, call).await else { return NO_ANSWER };

@@ -20,7 +20,7 @@ const REVOKE_AFTER: Duration = Duration::from_secs(3);
 const TTL: Span = Span::from_secs(120);
 /// The orphan must stay valid for this long after the revocation.
 const ORPHAN_FOR: Duration = Duration::from_secs(6);
-const ASK_EVERY: Duration = Duration::from_millis(250);
+const POLL_EVERY: Duration = Duration::from_millis(250);
 /// The maximum time of the watch. It is long, so that a revocation through a node that is temporarily cut off
 /// is seen too.
 const WATCH_AT_MOST: Duration = Duration::from_secs(60);
@@ -117,7 +117,7 @@ impl Revoke {
         context: &FaultContext,
         fault: &str,
         subject: &str,
-        question: ProbeRequest,
+        request: ProbeRequest,
         end: EndRule,
         control: &Arc<WatchControl>,
     ) -> Result<(), FaultError> {
@@ -133,7 +133,7 @@ impl Revoke {
         let at_most = WATCH_AT_MOST;
         let control = control.clone();
         let overtime = Duration::ZERO;
-        Watch { fault, subject, question, every: ASK_EVERY, at_least, at_most, overtime, control }
+        Watch { fault, subject, request, every: POLL_EVERY, at_least, at_most, overtime, control }
             .start(context)
     }
 }

@@ -193,7 +193,7 @@ fn short(
 async fn read_from_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec<NodeResponse>> {
     let of_node = clients.iter().map(|client| async move {
         futures_util::stream::iter(paths)
-            .map(|path| ask(client, path.as_ref()))
+            .map(|path| read_path(client, path.as_ref()))
             .buffered(AT_ONCE)
             .collect::<Vec<_>>()
             .await
@@ -202,7 +202,7 @@ async fn read_from_all(clients: &[Client], paths: &[impl AsRef<str>]) -> Vec<Vec
     (0..paths.len()).map(|index| of_node.iter().map(|replies| replies[index].clone()).collect()).collect()
 }
 
-async fn ask(client: &Client, path: &str) -> NodeResponse {
+async fn read_path(client: &Client, path: &str) -> NodeResponse {
     match client.call(reqwest::Method::GET, path, None).await {
         // Nodes that all refuse because of a quota would seem to agree.
         Ok(answer) if answer.status != 429 => {

@@ -50,7 +50,7 @@ pub fn compare(assumptions: &Assumptions, config: &NodeConfig) -> Result<()> {
         let options =
             ["access_key", "secret_key", "role_arn", "web_identity_token_file", "shared_creds_profile"];
         assumptions.compare_options("the seal", seal, &options);
-        let is_region = matches!(Vec::from_iter(key.region.split('-'))[..], [_, .., direction, number]
+        let is_region = matches!(key.region.split('-').collect::<Vec<_>>()[..], [_, .., direction, number]
             if DIRECTIONS.split(' ').any(|known| known == direction)
                 && matches!(number.as_bytes(), [b'1'..=b'9']));
         // A region that no file decides has got a stand-in, which is a difference of its own.
