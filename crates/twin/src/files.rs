@@ -96,8 +96,8 @@ pub fn command_for_sheet(paths: &[PathBuf], name: Option<&str>) -> String {
     format!("vaultquake assess{paths}{choice} --plan --write {}", quoted(&folder.join(sheet)))
 }
 
-/// The deployment of this name, and the files that were ignored. Without a name it is the only deployment that
-/// is no example.
+/// The deployment of this name, and the files that were ignored. Without a name it is the only deployment
+/// that is no example.
 pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(Deployment, Vec<PathBuf>)> {
     let mut all = survey.deployments;
     all.sort_by_key(|deployment| deployment.is_example);
