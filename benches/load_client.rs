@@ -113,7 +113,7 @@ async fn load_client(address: &str) -> Row {
 
 async fn plain_reqwest(address: &str) -> Row {
     // Plain HTTP needs no TLS, but without a configuration reqwest would look for a TLS provider.
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = vaultquake_client::crypto_provider();
     let tls = rustls::ClientConfig::builder_with_provider(provider)
         .with_safe_default_protocol_versions()
         .unwrap()

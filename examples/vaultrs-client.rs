@@ -33,6 +33,7 @@ async fn main() -> ExitCode {
 
 fn client() -> Result<VaultClient, Box<dyn Error>> {
     // The crate is built without its own TLS provider, so that the program contains only one.
+    #[expect(deprecated, reason = "ring has no post-quantum algorithms, but builds quickly")]
     let _ = rustls::crypto::ring::default_provider().install_default();
     Ok(VaultClient::new(VaultClientSettingsBuilder::default().build()?)?)
 }

@@ -87,7 +87,7 @@ fn config(files: &NodeCertificate) -> io::Result<Arc<ServerConfig>> {
     let chain = CertificateDer::pem_file_iter(&files.cert_file).map_err(io::Error::other)?;
     let chain = chain.collect::<Result<Vec<_>, _>>().map_err(io::Error::other)?;
     let key = PrivateKeyDer::from_pem_file(&files.key_file).map_err(io::Error::other)?;
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = vaultquake_client::crypto_provider();
     let builder = ServerConfig::builder_with_provider(provider);
     let builder = builder.with_safe_default_protocol_versions().map_err(io::Error::other)?;
     let config = builder.with_no_client_auth().with_single_cert(chain, key);

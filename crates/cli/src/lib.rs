@@ -10,6 +10,8 @@ mod terminal;
 
 use args::{Cli, Command};
 use clap::FromArgMatches;
+// Needed only for its features, as Cargo.toml explains.
+use once_cell as _;
 use std::process::ExitCode;
 use terminal::Terminal;
 use vaultquake_driver::exit::Exit;

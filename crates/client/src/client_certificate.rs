@@ -15,7 +15,7 @@ impl ClientCertificate {
     pub fn from_pem(certificate: &[u8], key: &[u8]) -> Result<Self> {
         let chain = vec![CertificateDer::from_pem_slice(certificate)?];
         let key = PrivateKeyDer::from_pem_slice(key)?;
-        let certified = CertifiedKey::from_der(chain, key, &rustls::crypto::ring::default_provider())?;
+        let certified = CertifiedKey::from_der(chain, key, &crate::crypto_provider())?;
         Ok(Self(Arc::new(certified.into())))
     }
 

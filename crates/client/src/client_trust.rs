@@ -46,7 +46,7 @@ fn has_issued(issuer: &X509Certificate, certificate: &X509Certificate) -> bool {
 }
 
 fn algorithms() -> WebPkiSupportedAlgorithms {
-    crypto::ring::default_provider().signature_verification_algorithms
+    crate::crypto_provider().signature_verification_algorithms
 }
 
 impl ClientCertVerifier for ClientTrust {

@@ -3,7 +3,6 @@
 use reqwest::redirect::Policy;
 use rustls::{ClientConfig, RootCertStore};
 use std::error::Error;
-use std::sync::Arc;
 
 /// A reqwest builder with its own TLS configuration. Without one reqwest looks for a process-wide
 /// configuration and panics, for plain http too. It follows no redirect.
@@ -11,7 +10,7 @@ use std::sync::Arc;
 /// # Errors
 /// The TLS library does not support its own protocol versions.
 pub fn client(roots: RootCertStore) -> Result<reqwest::ClientBuilder, rustls::Error> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = crate::crypto_provider();
     let tls = ClientConfig::builder_with_provider(provider).with_safe_default_protocol_versions()?;
     let tls = tls.with_root_certificates(roots).with_no_client_auth();
     Ok(reqwest::Client::builder().redirect(Policy::none()).tls_backend_preconfigured(tls))

@@ -21,6 +21,7 @@ mod client;
 mod client_certificate;
 mod client_trust;
 mod connection_diagnosis;
+mod crypto_provider;
 mod default_headers;
 mod endpoint;
 mod endpoint_config_error;
@@ -48,6 +49,7 @@ pub use client_trust::ClientTrust;
 pub use connection_diagnosis::{
     ConnectProblem, TlsSettings, diagnose, explain_unreachable, explain_unreachable_with,
 };
+pub use crypto_provider::crypto_provider;
 pub use default_headers::DefaultHeaders;
 pub use endpoint::Endpoint;
 pub use endpoint_config_error::EndpointError;

@@ -19,7 +19,7 @@ enum P521 {
 pub(super) static ALGORITHMS: LazyLock<WebPkiSupportedAlgorithms> = LazyLock::new(|| {
     const ADDED: [&dyn SignatureVerificationAlgorithm; 3] = [&P521::Sha256, &P521::Sha384, &P521::Sha512];
     const OF_HANDSHAKES: &[&dyn SignatureVerificationAlgorithm] = &[&P521::Sha512];
-    let ring = rustls::crypto::ring::default_provider().signature_verification_algorithms;
+    let ring = crate::crypto_provider().signature_verification_algorithms;
     let mut mapping = ring.mapping.to_vec();
     // With TLS 1.2 a scheme names only the hash, so a key on this curve may come with each of them.
     for (scheme, algorithms) in &mut mapping {

@@ -74,7 +74,7 @@ fn trusted(path: &Path) -> Result<Trusted, InputError> {
 
 fn client_key(path: &Path) -> Result<PrivateKeyDer<'static>, InputError> {
     let key = private_key(path)?;
-    match provider().key_provider.load_private_key(key.clone_key()) {
+    match crate::crypto_provider().key_provider.load_private_key(key.clone_key()) {
         Ok(_) => Ok(key),
         Err(_) => Err(InputError::new(
             path,
@@ -168,7 +168,7 @@ impl TlsMaterial {
             TlsVersions::Only13 => &[&rustls::version::TLS13],
             TlsVersions::All => rustls::ALL_VERSIONS,
         };
-        let builder = rustls::ClientConfig::builder_with_provider(provider())
+        let builder = rustls::ClientConfig::builder_with_provider(crate::crypto_provider())
             .with_protocol_versions(offered)?
             .dangerous()
             .with_custom_certificate_verifier(verifier);
@@ -187,10 +187,6 @@ impl TlsMaterial {
     pub fn verifies(&self) -> bool {
         self.trusted.is_some()
     }
-}
-
-fn provider() -> Arc<rustls::crypto::CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
 }
 
 #[cfg(test)]

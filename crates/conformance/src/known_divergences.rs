@@ -47,7 +47,7 @@ impl Divergences {
         struct File {
             divergences: Vec<serde_saphyr::Spanned<Divergence>>,
         }
-        let file: File = serde_saphyr::from_str(text).map_err(line_and_message)?;
+        let file: File = vaultquake_input::yaml::from_str(text).map_err(line_and_message)?;
         let cases: Vec<_> =
             crate::catalogue::all().into_iter().chain(crate::config_service::cases()).collect();
         for entry in &file.divergences {

@@ -108,7 +108,7 @@ impl ServiceUnderTest {
         events_in_redis: bool,
     ) -> Result<Self> {
         let url = url.trim_end_matches('/').to_owned();
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = vaultquake_client::crypto_provider();
         // These services use plain HTTP, so no certificate is trusted.
         let tls = rustls::ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()?

@@ -104,7 +104,7 @@ impl AcceptFile {
     }
 
     fn parse_on(text: &str, date: Date) -> Result<Self, (u64, String)> {
-        let raw: Option<RawFile> = serde_saphyr::from_str(text).map_err(line_and_message)?;
+        let raw: Option<RawFile> = vaultquake_input::yaml::from_str(text).map_err(line_and_message)?;
         let mut file = Self::default();
         for entry in raw.and_then(|raw| raw.accept).into_iter().flatten() {
             let line = entry.referenced.line();

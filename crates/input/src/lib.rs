@@ -16,7 +16,7 @@ mod stanza;
 mod text_encoding;
 mod token_file;
 mod unseal_keys;
-mod yaml_error;
+pub mod yaml;
 
 pub use expand_tilde::{NoHome, at_home};
 pub use guess_content::{Kind, is_token, kind_of};
@@ -28,4 +28,4 @@ pub use stanza::{Block, how_to_write_type, typed_stanzas};
 pub use text_encoding::{NotText, decode};
 pub use token_file::{read_password, read_token};
 pub use unseal_keys::{read_unseal_keys, read_unseal_or_recovery_keys};
-pub use yaml_error::line_and_message;
+pub use yaml::line_and_message;

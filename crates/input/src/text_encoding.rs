@@ -11,6 +11,7 @@ pub struct NotText {
     pub column: usize,
 }
 
+const INVALID_UTF16: &str = "the file has a UTF-16 byte-order mark but is not valid UTF-16";
 const SAVE: &str = "save it as UTF-8";
 
 fn whole(what: &'static str) -> NotText {
@@ -26,8 +27,8 @@ pub fn decode(bytes: &[u8]) -> Result<String, NotText> {
     let text = match bytes {
         [0xEF, 0xBB, 0xBF, rest @ ..] => utf8(rest)?,
         [0xFF, 0xFE, 0, 0, ..] | [0, 0, 0xFE, 0xFF, ..] => return Err(whole("the file is UTF-32")),
-        [0xFF, 0xFE, rest @ ..] => utf16(rest, u16::from_le_bytes)?,
-        [0xFE, 0xFF, rest @ ..] => utf16(rest, u16::from_be_bytes)?,
+        [0xFF, 0xFE, rest @ ..] => String::from_utf16le(rest).map_err(|_| whole(INVALID_UTF16))?,
+        [0xFE, 0xFF, rest @ ..] => String::from_utf16be(rest).map_err(|_| whole(INVALID_UTF16))?,
         [0, 1..=255, ..] | [1..=255, 0, ..] => {
             return Err(whole("the file is UTF-16 without a byte-order mark"));
         }
@@ -46,12 +47,6 @@ fn utf8(bytes: &[u8]) -> Result<String, NotText> {
             column: before.rsplit('\n').next().unwrap_or_default().chars().count() + 1,
         }
     })
-}
-
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> Result<String, NotText> {
-    let units: Vec<u16> = bytes.chunks_exact(2).map(|pair| unit([pair[0], pair[1]])).collect();
-    let text = if bytes.len().is_multiple_of(2) { String::from_utf16(&units).ok() } else { None };
-    text.ok_or_else(|| whole("the file has a UTF-16 byte-order mark but is not valid UTF-16"))
 }
 
 #[cfg(test)]

@@ -171,7 +171,7 @@ fn alerts_of(rules: &[Located<RawRule>]) -> Vec<Located<Alert>> {
 
 fn parse(source: &Source) -> Result<Vec<Located<RawRule>>> {
     // The parser's message may quote the file.
-    let files: Vec<File> = serde_saphyr::from_multiple(&source.text).map_err(|error| {
+    let files: Vec<File> = vaultquake_input::yaml::from_multiple(&source.text).map_err(|error| {
         let location = source.location(error.location().map_or(1, |at| at.line() as usize));
         format!(
             "{location}: these are no valid rules; check them with `promtool check rules`, and render a \

@@ -38,31 +38,33 @@ pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, SourceLocation> {
         let (event, span) = event.map_err(|error| source.location(error.marker().line()))?;
         let line = span.start.line();
         let location = source.location(span.start.line());
-        let (value, location, anchor) = match event {
-            Event::SequenceStart(..) | Event::MappingStart(..) if open.len() >= DEPTH_MAX => {
+        let (value, location, anchor_id) = match event {
+            Event::SequenceStart { .. } | Event::MappingStart { .. } if open.len() >= DEPTH_MAX => {
                 return Err(location);
             }
-            Event::SequenceStart(_, anchor, _) | Event::MappingStart(_, anchor, _) => {
-                let is_map = matches!(event, Event::MappingStart(..));
-                open.push(Open { is_map, anchor, location, children: Vec::new() });
+            Event::SequenceStart { anchor_id, .. } | Event::MappingStart { anchor_id, .. } => {
+                let is_map = matches!(event, Event::MappingStart { .. });
+                open.push(Open { is_map, anchor_id, location, children: Vec::new() });
                 continue;
             }
-            Event::SequenceEnd | Event::MappingEnd => {
-                let Open { is_map, anchor, location, children } = open.pop().ok_or(location)?;
-                (if is_map { mapping(children) } else { Value::List(children) }, location, anchor)
+            Event::SequenceEnd { .. } | Event::MappingEnd { .. } => {
+                let Open { is_map, anchor_id, location, children } = open.pop().ok_or(location)?;
+                (if is_map { mapping(children) } else { Value::List(children) }, location, anchor_id)
             }
-            Event::Scalar(text, style, anchor, _) => (builder.scalar(&text, style, line), location, anchor),
-            Event::Alias(anchor) => {
-                let node = builder.anchors.get(&anchor).cloned().ok_or_else(|| location.clone())?;
+            Event::Scalar { value: text, style, anchor_id, .. } => {
+                (builder.scalar(&text, style, line), location, anchor_id)
+            }
+            Event::Alias { anchor_id, .. } => {
+                let node = builder.anchors.get(&anchor_id).cloned().ok_or_else(|| location.clone())?;
                 builder.count(&node, open.len())?;
                 (node.value, location, 0)
             }
             _ => continue,
         };
         let node = Node { location, value };
-        if anchor != 0 {
+        if anchor_id != 0 {
             builder.count(&node, 0)?;
-            builder.anchors.insert(anchor, node.clone());
+            builder.anchors.insert(anchor_id, node.clone());
         }
         open.last_mut().map_or(&mut documents, |parent| &mut parent.children).push(node);
     }
@@ -71,7 +73,7 @@ pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, SourceLocation> {
 
 struct Open {
     is_map: bool,
-    anchor: usize,
+    anchor_id: usize,
     location: SourceLocation,
     /// In a mapping, keys and values take turns.
     children: Vec<Node>,
@@ -94,10 +96,11 @@ impl Builder<'_> {
     }
 
     fn scalar(&self, text: &str, style: ScalarStyle, line: usize) -> Value {
-        if style == ScalarStyle::Plain && matches!(text, "" | "~" | "null") {
+        if matches!(style, ScalarStyle::Plain { .. }) && matches!(text, "" | "~" | "null") {
             return Value::Null;
         }
-        let block = if style == ScalarStyle::Literal { self.find_block(text, line) } else { None };
+        let block =
+            if matches!(style, ScalarStyle::Literal { .. }) { self.find_block(text, line) } else { None };
         let (line, indent) = block.unwrap_or((line, 0));
         Value::Text(Source {
             file: self.source.file.clone(),
@@ -105,7 +108,7 @@ impl Builder<'_> {
             indent: self.source.indent + indent,
             text: text.to_owned(),
             is_editable: self.source.is_editable && block.is_some(),
-            is_quoted: matches!(style, ScalarStyle::SingleQuoted | ScalarStyle::DoubleQuoted),
+            is_quoted: matches!(style, ScalarStyle::SingleQuoted { .. } | ScalarStyle::DoubleQuoted { .. }),
             origins: block.map_or_else(Vec::new, |_| self.source.origins_of(text, line)),
             has_crlf: false,
         })

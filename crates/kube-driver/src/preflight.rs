@@ -334,7 +334,7 @@ mod tests {
     }
 
     async fn serve(ca: &Ca, names: &str, demands_certificate: bool) -> SocketAddr {
-        let provider = Arc::new(rustls::crypto::ring::default_provider());
+        let provider = vaultquake_client::crypto_provider();
         let mut roots = rustls::RootCertStore::empty();
         roots.add(ca.der().clone()).unwrap();
         let clients = WebPkiClientVerifier::builder_with_provider(roots.into(), provider.clone());

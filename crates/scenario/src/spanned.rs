@@ -40,11 +40,6 @@ impl<'de, T: Deserialize<'de>> Visitor<'de> for SpannedVisitor<T> {
         f.write_str("a value with its place")
     }
 
-    fn visit_newtype_struct<D: Deserializer<'de>>(self, wrapper: D) -> Result<Spanned<T>, D::Error> {
-        // The wrapper ignores the hint, and this one generates the least code.
-        wrapper.deserialize_unit(self)
-    }
-
     fn visit_map<A: MapAccess<'de>>(self, mut wrapper: A) -> Result<Spanned<T>, A::Error> {
         skip_to(&mut wrapper, "value")?;
         let value = wrapper.next_value()?;

@@ -20,25 +20,25 @@ const DEPTH_MAX: usize = 16;
 const SEE_SCHEMA: &str = "`vaultquake schema` describes every key";
 
 fn options() -> Options {
-    serde_saphyr::options! {
-        budget: serde_saphyr::budget! {
-            max_depth: DEPTH_MAX,
-            max_events: 100_000,
-            max_nodes: 50_000,
-            max_aliases: 100,
-            max_anchors: 100,
-            max_documents: 2,
-        },
-        alias_limits: serde_saphyr::alias_limits! {
-            max_total_replayed_events: 10_000,
-            max_replay_stack_depth: 4,
-            max_alias_expansions_per_anchor: 100,
-        },
-        duplicate_keys: DuplicateKeyPolicy::Error,
-        merge_keys: MergeKeyPolicy::Error,
-        strict_booleans: true,
-        with_snippet: false,
-    }
+    let mut options = vaultquake_input::yaml::options();
+    options.budget = serde_saphyr::budget! {
+        max_depth: DEPTH_MAX,
+        max_events: 100_000,
+        max_nodes: 50_000,
+        max_aliases: 100,
+        max_anchors: 100,
+        max_documents: 2,
+    };
+    options.alias_limits = serde_saphyr::alias_limits! {
+        max_total_replayed_events: 10_000,
+        max_replay_stack_depth: 4,
+        max_alias_expansions_per_anchor: 100,
+    };
+    options.duplicate_keys = DuplicateKeyPolicy::Error;
+    options.merge_keys = MergeKeyPolicy::Error;
+    options.strict_booleans = true;
+    options.with_snippet = false;
+    options
 }
 
 /// Parses one document. Reports invalid YAML first, then the first value that does not match the raw type.
@@ -65,11 +65,11 @@ pub(super) fn parse_with_hints<T: DeserializeOwned>(
 
 /// Parses a file of another program, which may have several documents and merge keys, and may be long.
 pub(super) fn parse_foreign<T: DeserializeOwned>(source: &Source) -> Result<Vec<T>, Diagnostic> {
-    let options = serde_saphyr::options! {
-        budget: serde_saphyr::budget! { max_nodes: 1_000_000, max_events: 2_000_000, max_documents: 10_000 },
-        duplicate_keys: DuplicateKeyPolicy::Error,
-        with_snippet: false,
-    };
+    let mut options = vaultquake_input::yaml::options();
+    options.budget =
+        serde_saphyr::budget! { max_nodes: 1_000_000, max_events: 2_000_000, max_documents: 10_000 };
+    options.duplicate_keys = DuplicateKeyPolicy::Error;
+    options.with_snippet = false;
     serde_saphyr::from_multiple_with_options(&source.text, options)
         .map_err(|error| explain(source, &error, ""))
 }
@@ -242,18 +242,23 @@ fn keys_around(text: &str, location: Location) -> Vec<String> {
     let mut open = Vec::new();
     for (event, span) in Parser::new_from_str(text).map_while(Result::ok) {
         let start = (span.start.line() as u64, span.start.col() as u64 + 1);
-        let is_end = matches!(event, Event::MappingEnd | Event::SequenceEnd);
+        let is_end = matches!(event, Event::MappingEnd { .. } | Event::SequenceEnd { .. });
         // A block ends where the next key begins.
         if start >= (location.line(), location.column() + u64::from(is_end && span.is_empty())) {
             break;
         }
         open.pop_if(|_| is_end);
         match (event, open.last_mut()) {
-            (Event::MappingStart(..), _) => open.push(Open::BeforeKey),
-            (Event::SequenceStart(..), _) => open.push(Open::List),
-            (Event::Scalar(key, ..), Some(last @ Open::BeforeKey)) => *last = Open::ValueOf(key.to_string()),
+            (Event::MappingStart { .. }, _) => open.push(Open::BeforeKey),
+            (Event::SequenceStart { .. }, _) => open.push(Open::List),
+            (Event::Scalar { value: key, .. }, Some(last @ Open::BeforeKey)) => {
+                *last = Open::ValueOf(key.to_string())
+            }
             (
-                Event::Scalar(..) | Event::Alias(_) | Event::MappingEnd | Event::SequenceEnd,
+                Event::Scalar { .. }
+                | Event::Alias { .. }
+                | Event::MappingEnd { .. }
+                | Event::SequenceEnd { .. },
                 Some(last @ Open::ValueOf(_)),
             ) => *last = Open::BeforeKey,
             _ => {}

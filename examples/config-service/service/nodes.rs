@@ -28,6 +28,7 @@ pub struct Nodes {
 impl Nodes {
     /// Starts to follow the leader. Needs a runtime.
     pub fn new(settings: &Settings) -> Result<Self, Box<dyn std::error::Error>> {
+        #[expect(deprecated, reason = "ring has no post-quantum algorithms, but builds quickly")]
         let provider = Arc::new(rustls::crypto::ring::default_provider());
         // Another part of the program may have installed a provider already, which works too.
         let _ = rustls::crypto::CryptoProvider::install_default((*provider).clone());

@@ -24,16 +24,23 @@ const CORE: [&str; 13] = [
 /// Libraries that take long to build, and that only the tools need.
 const OF_TOOLS: [&str; 7] = ["bollard", "hcl-rs", "k8s-openapi", "kube", "minijinja", "redis", "ssh-key"];
 
-/// The names of all that the package needs to be built, and its own.
-fn built_for(package: &str) -> BTreeSet<String> {
+/// The distinct lines of `cargo tree`.
+fn tree(arguments: &[&str]) -> BTreeSet<String> {
     let tree = Command::new(env!("CARGO"))
-        .args(["tree", "--frozen", "--edges", "no-dev", "--prefix", "none", "--package", package])
+        .args(["tree", "--frozen", "--prefix", "none"])
+        .args(arguments)
         .current_dir(root())
         .output()
         .unwrap();
     assert!(tree.status.success(), "{}", String::from_utf8_lossy(&tree.stderr));
     let tree = String::from_utf8(tree.stdout).unwrap();
-    tree.lines().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
+    tree.lines().map(|line| line.trim_end_matches(" (*)").to_owned()).collect()
+}
+
+/// The names of all that the package needs to be built, and its own.
+fn built_for(package: &str) -> BTreeSet<String> {
+    let lines = tree(&["--edges", "no-dev", "--package", package]);
+    lines.iter().filter_map(|line| line.split(' ').next()).map(str::to_owned).collect()
 }
 
 fn outside_the_core(built: &BTreeSet<String>) -> Vec<&str> {
@@ -57,4 +64,16 @@ fn a_crate_that_uses_tools_is_noticed() {
     let built = built_for("vaultquake-twin");
     let outside = outside_the_core(&built);
     assert!(outside.contains(&"vaultquake-intake") && outside.contains(&"minijinja"), "{outside:?}");
+}
+
+/// Cargo builds a library again if its features change, and with it every crate above it.
+#[test]
+fn the_tests_reuse_the_libraries_of_the_programs() {
+    let of_programs = tree(&["--edges", "no-dev", "--format", "{p} {f}"]);
+    let of_tests = tree(&["--edges", "normal,build,dev", "--format", "{p} {f}"]);
+    let built_twice: Vec<_> = of_programs.difference(&of_tests).collect();
+    assert!(
+        built_twice.is_empty(),
+        "the tests add features to {built_twice:?}; turn them on in crates/cli/Cargo.toml too"
+    );
 }

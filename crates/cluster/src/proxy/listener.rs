@@ -51,8 +51,8 @@ async fn admit(front: Front, network: Arc<Network>, stream: TcpStream, peer: Soc
     let line = match probe {
         Some(probe) => Line { network, from: probe.from, to, behind: probe.behind, is_probe: true },
         None => match front.dialers.party(&network, peer, front.listen).await {
-            Ok(from) => Line { network, from, to, behind: front.behind, is_probe: false },
-            Err(()) => {
+            Some(from) => Line { network, from, to, behind: front.behind, is_probe: false },
+            None => {
                 let _ = stream.set_zero_linger();
                 return;
             }

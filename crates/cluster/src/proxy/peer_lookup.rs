@@ -26,11 +26,12 @@ const TRIES: u32 = 4;
 const FIRST_WAIT: Duration = Duration::from_millis(1);
 
 impl Dialers {
-    /// # Errors
-    /// The dialler cannot be determined, so the connection must not be carried.
-    pub async fn party(&self, network: &Network, peer: SocketAddr, local: SocketAddr) -> Result<Party, ()> {
-        let Dialers::Nodes(pids) = self else { return Ok(Party::Clients) };
-        let (SocketAddr::V4(peer), SocketAddr::V4(local)) = (peer, local) else { return Ok(Party::Clients) };
+    /// `None` if the dialler cannot be determined. The connection must not be carried then.
+    pub async fn party(&self, network: &Network, peer: SocketAddr, local: SocketAddr) -> Option<Party> {
+        let Dialers::Nodes(pids) = self else { return Some(Party::Clients) };
+        let (SocketAddr::V4(peer), SocketAddr::V4(local)) = (peer, local) else {
+            return Some(Party::Clients);
+        };
         let mut failure = None;
         for attempt in 0..TRIES {
             if attempt > 0 {
@@ -38,18 +39,18 @@ impl Dialers {
             }
             let pids = pids.clone();
             match blocking(move || node_of(peer, local, &pids())).await {
-                Ok(Some(node)) => return Ok(Party::Node(node)),
+                Ok(Some(node)) => return Some(Party::Node(node)),
                 Ok(None) => failure = None,
                 // A process that is just ending shows no open files. The next list no longer contains it.
                 Err(error) => failure = Some(error),
             }
         }
         match failure {
-            None => Ok(Party::Clients),
+            None => Some(Party::Clients),
             Some(error) => {
                 let reason = format!("cannot tell which node connected to {local}: {error}");
                 *network.failure.lock().unwrap() = Some(reason);
-                Err(())
+                None
             }
         }
     }

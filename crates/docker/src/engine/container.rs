@@ -174,7 +174,8 @@ impl Engine {
 
     pub async fn start_container(&self, name: &str) -> Result<(), DockerError> {
         let started = self.api.start_container(name, None::<StartContainerOptions>).await;
-        started.map_err(DockerError::failed(format!("start {name}")))
+        started.map_err(DockerError::failed(format!("start {name}")))?;
+        Ok(())
     }
 
     /// Sends a signal such as `SIGKILL` to the container's first process. After SIGKILL, the engine responds

@@ -3,7 +3,7 @@
 use super::image_tarball::{Recipe, write};
 use super::{ContainerPlan, DockerError, Engine, Owner};
 use bollard::models::CreateImageInfo;
-use bollard::query_parameters::{CreateImageOptions, ImportImageOptions};
+use bollard::query_parameters::{CreateImageOptions, ImportImageOptions, InspectImageOptions};
 use bytes::Bytes;
 use futures_util::{StreamExt, TryStreamExt};
 use std::io::{self, Write};
@@ -181,7 +181,7 @@ impl Engine {
         &self,
         name: &str,
     ) -> Result<Option<(String, Option<String>)>, DockerError> {
-        let seen = self.api.inspect_image(name).await;
+        let seen = self.api.inspect_image(name, None::<InspectImageOptions>).await;
         match seen.map_err(DockerError::failed(format!("look for the image {name}"))) {
             Ok(image) => {
                 let labels = image.config.and_then(|config| config.labels).unwrap_or_default();

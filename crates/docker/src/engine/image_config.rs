@@ -1,7 +1,7 @@
 //! How an image starts its program.
 
 use super::{ContainerPlan, DockerError, Engine, Owner};
-use bollard::query_parameters::ContainerArchiveInfoOptions;
+use bollard::query_parameters::{ContainerArchiveInfoOptions, InspectImageOptions};
 use futures_util::StreamExt;
 use std::path::Path;
 use std::time::Duration;
@@ -67,9 +67,9 @@ impl ImageConfig {
 impl Engine {
     #[doc(hidden)]
     pub async fn image_config(&self, image: &str) -> Result<ImageConfig, DockerError> {
-        let seen =
-            self.api.inspect_image(image).await.map_err(DockerError::failed(format!("inspect {image}")))?;
-        let config = seen.config.unwrap_or_default();
+        let inspected = self.api.inspect_image(image, None::<InspectImageOptions>).await;
+        let config =
+            inspected.map_err(DockerError::failed(format!("inspect {image}")))?.config.unwrap_or_default();
         Ok(ImageConfig {
             entrypoint: config.entrypoint.unwrap_or_default(),
             command: config.cmd.unwrap_or_default(),

@@ -138,9 +138,9 @@ fn rule_lists(lines: &Lines) -> Vec<RuleList> {
         let Some(first) = first.filter(|first| content(*first).starts_with("- ")) else { continue };
         let depth = indentation(lines.text[first]).len();
         let mut end = first;
-        for index in first..lines.text.len() {
-            let indent = indentation(lines.text[index]).len();
-            let is_deeper = indent > depth && !lines.text[index].trim().is_empty();
+        for (index, line) in lines.text.iter().enumerate().skip(first) {
+            let indent = indentation(line).len();
+            let is_deeper = indent > depth && !line.trim().is_empty();
             if is_deeper || indent == depth && content(index).starts_with('-') {
                 end = index + 1;
             } else if !content(index).is_empty() {

@@ -6,12 +6,12 @@ use super::text::Text;
 use super::value::{Data, Entries, Value};
 use crate::Source;
 use crate::budget::Budget;
-use hcl::edit::expr::{
+use hcl_edit::expr::{
     BinaryOperator, Conditional, Expression, ForExpr, FuncCall, Object, ObjectKey, Traversal,
     TraversalOperator, UnaryOperator,
 };
-use hcl::edit::structure::{Block, Body};
-use hcl::edit::{Decorated, Ident};
+use hcl_edit::structure::{Block, Body};
+use hcl_edit::{Decorated, Ident};
 use std::collections::BTreeMap;
 use std::rc::Rc;
 

@@ -10,7 +10,7 @@ use super::value::{Data, Entries, Uncertainty, Value};
 use crate::budget::{Budget, ITEM_STEPS};
 use crate::tree::{file_name, folder_of};
 use crate::{Source, SourceLocation, Tree};
-use hcl::edit::expr::Expression;
+use hcl_edit::expr::Expression;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, HashMap};
 use std::path::PathBuf;

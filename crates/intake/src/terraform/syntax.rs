@@ -2,9 +2,9 @@
 
 use crate::tree::{file_name, folder_of, normalised};
 use crate::{Source, SourceLocation, Tree};
-use hcl::edit::Span;
-use hcl::edit::expr::Expression;
-use hcl::edit::structure::{Block, Body};
+use hcl_edit::Span;
+use hcl_edit::expr::Expression;
+use hcl_edit::structure::{Block, Body};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use vaultquake_input::client_path::is_in;

@@ -6,7 +6,7 @@ use super::text::{BYTES_MAX, Text, UNKNOWN};
 use super::value::{Data, Entries, Uncertainty, Value};
 use crate::Source;
 use crate::budget::{Budget, Limit};
-use hcl::edit::template::{Directive, Element, ForDirective, IfDirective, Strip, Template};
+use hcl_edit::template::{Directive, Element, ForDirective, IfDirective, Strip, Template};
 
 /// Renders a template outside any module. The result is unknown if the text is no template of Terraform.
 pub fn render(source: &Source, variables: &Value) -> Value {
@@ -142,7 +142,7 @@ impl Evaluator<'_> {
         note(uncertainty, text);
     }
 
-    fn undecided(&self, expression: &hcl::edit::expr::Expression) -> Uncertainty {
+    fn undecided(&self, expression: &hcl_edit::expr::Expression) -> Uncertainty {
         Some(format!("no file decides the directive at {}", self.lines.location(expression)).into())
     }
 }

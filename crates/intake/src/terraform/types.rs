@@ -3,7 +3,7 @@
 use super::expression::Evaluator;
 use super::functions;
 use super::value::{Data, Value};
-use hcl::edit::expr::{Expression, FuncCall, ObjectKey};
+use hcl_edit::expr::{Expression, FuncCall, ObjectKey};
 
 pub fn convert(value: Value, wanted: &Expression, evaluator: &Evaluator) -> Value {
     let converted = match wanted {

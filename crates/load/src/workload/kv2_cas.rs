@@ -51,7 +51,7 @@ pub async fn current_version(
     client: &LoadClient,
     key: u32,
     deadline: Duration,
-) -> Result<u64, OperationResult> {
+) -> Result<u64, Box<OperationResult>> {
     #[derive(Deserialize)]
     struct Body {
         data: Metadata,
@@ -61,7 +61,7 @@ pub async fn current_version(
         current_version: u64,
     }
     // Nothing was written yet, so a problem here means failed, not unknown.
-    let failed = |done: OperationResult| OperationResult { outcome: Outcome::Failed, ..done };
+    let failed = |done: OperationResult| Box::new(OperationResult { outcome: Outcome::Failed, ..done });
     let response = client
         .get(&keys.metadata_path(key), Some(keys.writer_token(key)), deadline)
         .await

@@ -95,7 +95,8 @@ pub enum AuditKind {
 impl AuditKind {
     names!(
         /// The server's name for this kind.
-        File = "file", Socket = "socket"
+        File = "file",
+        Socket = "socket"
     );
 }
 

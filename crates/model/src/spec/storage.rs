@@ -17,7 +17,9 @@ pub enum Storage {
 impl Storage {
     names!(
         /// The name in scenarios and in a server's `storage` stanza.
-        Raft = "raft", Postgresql = "postgresql", Consul = "consul"
+        Raft = "raft",
+        Postgresql = "postgresql",
+        Consul = "consul"
     );
 
     pub fn from_name(name: &str) -> Option<Self> {

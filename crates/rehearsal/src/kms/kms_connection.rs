@@ -118,7 +118,7 @@ fn trusted(options: &TlsOptions) -> Result<Vec<CertificateDer<'static>>> {
 }
 
 fn client_config(options: &TlsOptions) -> Result<ClientConfig> {
-    let provider = Arc::new(rustls::crypto::ring::default_provider());
+    let provider = vaultquake_client::crypto_provider();
     let trusted = if !options.skips_verify { Some(trusted(options)?) } else { None };
     if trusted.as_ref().is_some_and(Vec::is_empty) {
         return Err("no CA is known for the KMS; name its file with `tls_ca_cert`".into());

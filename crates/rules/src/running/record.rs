@@ -190,7 +190,7 @@ impl Record {
     }
 
     pub fn parse(path: &Path, text: &str) -> Result<Self, InputError> {
-        let mut record: Self = serde_saphyr::from_str(text).map_err(|error| {
+        let mut record: Self = vaultquake_input::yaml::from_str(text).map_err(|error| {
             let (line, reason) = line_and_message(error);
             let reason = if reason.contains("deserialize null") { "this key needs a value" } else { &reason };
             InputError::at(

@@ -148,7 +148,8 @@ fn with_label(expr: &str, label: &str) -> String {
 fn matchers(selector: &str, is_wanted: impl Fn(&str) -> bool) -> String {
     let inner = selector.split_once('{').map_or("", |(_, inner)| inner);
     let parts: Vec<_> = inner.split_inclusive(['"', '\'', '`']).collect();
-    let all = parts.chunks_exact(2).map(|pair| pair.concat().trim_start_matches([',', ' ', '\n']).to_owned());
+    let (pairs, _) = parts.as_chunks::<2>();
+    let all = pairs.iter().map(|pair| pair.concat().trim_start_matches([',', ' ', '\n']).to_owned());
     all.filter(|label| label.split(['=', '!', ' ']).next().is_some_and(&is_wanted))
         .collect::<Vec<_>>()
         .join(",")

@@ -44,7 +44,8 @@ impl Jobs {
     pub fn parse(file: &ConfigFile) -> Result<Self> {
         // The parser's message may quote the file.
         let reason = "it has no list of `scrape_configs`; check it with `promtool check config`";
-        serde_saphyr::from_str(&file.text).map_err(|_| format!("{}: {reason}", file.path.display()).into())
+        vaultquake_input::yaml::from_str(&file.text)
+            .map_err(|_| format!("{}: {reason}", file.path.display()).into())
     }
 
     /// The names of the jobs that have nothing else, and stand for other programs.

@@ -129,7 +129,7 @@ pub fn tls_acceptor_with(
     key: &[u8],
     clients: Arc<dyn ClientCertVerifier>,
 ) -> Result<TlsAcceptor> {
-    let config = rustls::ServerConfig::builder_with_provider(rustls::crypto::ring::default_provider().into())
+    let config = rustls::ServerConfig::builder_with_provider(vaultquake_client::crypto_provider())
         .with_safe_default_protocol_versions()?
         .with_client_cert_verifier(clients)
         .with_single_cert(

@@ -106,27 +106,31 @@ impl Node {
 
 /// `None` at the end of a list, a map or the text.
 fn next_node(events: &mut dyn Iterator<Item = Event>, anchors: &mut BTreeMap<usize, Node>) -> Option<Node> {
-    let (node, anchor) = loop {
-        let event = events.next()?;
-        let mut next = || next_node(events, anchors);
-        break match event {
-            Event::Scalar(text, ScalarStyle::Plain, anchor, None) if matches!(&*text, "" | "~") => {
-                (Value::Null.into(), anchor)
-            }
-            Event::Scalar(text, ScalarStyle::Plain, anchor, None) if is_word(&text) => {
-                (Node::Verbatim(text.into()), anchor)
-            }
-            Event::Scalar(text, _, anchor, _) => (Value::from(text).into(), anchor),
-            Event::SequenceStart(_, anchor, _) => (Node::List(std::iter::from_fn(next).collect()), anchor),
-            Event::MappingStart(_, anchor, _) => {
-                (Node::Map(std::iter::from_fn(|| Some((next()?.to_string(), next()?))).collect()), anchor)
-            }
-            Event::Alias(anchor) => return anchors.get(&anchor).cloned(),
-            Event::SequenceEnd | Event::MappingEnd => return None,
-            _ => continue,
+    let (node, anchor_id) =
+        loop {
+            let event = events.next()?;
+            let mut next = || next_node(events, anchors);
+            break match event {
+                Event::Scalar {
+                    value: text, style: ScalarStyle::Plain { .. }, anchor_id, tag: None, ..
+                } if matches!(&*text, "" | "~") => (Value::Null.into(), anchor_id),
+                Event::Scalar {
+                    value: text, style: ScalarStyle::Plain { .. }, anchor_id, tag: None, ..
+                } if is_word(&text) => (Node::Verbatim(text.into()), anchor_id),
+                Event::Scalar { value: text, anchor_id, .. } => (Value::from(text).into(), anchor_id),
+                Event::SequenceStart { anchor_id, .. } => {
+                    (Node::List(std::iter::from_fn(next).collect()), anchor_id)
+                }
+                Event::MappingStart { anchor_id, .. } => (
+                    Node::Map(std::iter::from_fn(|| Some((next()?.to_string(), next()?))).collect()),
+                    anchor_id,
+                ),
+                Event::Alias { anchor_id, .. } => return anchors.get(&anchor_id).cloned(),
+                Event::SequenceEnd { .. } | Event::MappingEnd { .. } => return None,
+                _ => continue,
+            };
         };
-    };
-    anchors.insert(anchor, node.clone());
+    anchors.insert(anchor_id, node.clone());
     Some(node)
 }
 

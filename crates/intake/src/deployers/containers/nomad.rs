@@ -10,10 +10,10 @@ use crate::shell::{Certainty, Shell, Text, UNKNOWN};
 use crate::tree::has_extension;
 use crate::yaml_tree::{Node, Value};
 use crate::{Fact, FileRole, Source, SourceLocation, TakenFile, Tree, terraform};
-use hcl::edit::Span as _;
-use hcl::edit::structure::{Body, Structure};
 use hcl::eval::{Context, Evaluate};
 use hcl::{Expression, Template, template::Element};
+use hcl_edit::Span as _;
+use hcl_edit::structure::{Body, Structure};
 use std::path::Path;
 
 const FOLDERS: [(&str, &str); 3] =
@@ -45,7 +45,7 @@ fn job(source: &Source, tree: &Tree) -> Option<Node> {
     let body = terraform::File::parse(source).ok()?.body;
     let mut context = Context::new();
     FOLDERS.into_iter().for_each(|(name, path)| context.declare_var(name, path));
-    let evaluated = |expression: &hcl::edit::expr::Expression, context: &Context| {
+    let evaluated = |expression: &hcl_edit::expr::Expression, context: &Context| {
         value(&expression.clone().into(), context)
     };
     // A file of variables may replace a default.

@@ -245,7 +245,7 @@ fn https_takes_a_certificate_that_this_machine_trusts() {
     let made = rcgen::generate_simple_self_signed(["localhost".to_owned()]).unwrap();
     let certificate: CertificateDer<'static> = made.cert.der().clone();
     let key = PrivateKeyDer::try_from(made.signing_key.serialize_der()).unwrap();
-    let config = ServerConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let config = ServerConfig::builder_with_provider(vaultquake_client::crypto_provider());
     let config = config.with_safe_default_protocol_versions().unwrap().with_no_client_auth();
     let host = Host::with_tls(Arc::new(config.with_single_cert(vec![certificate.clone()], key).unwrap()));
     let plain = Host::start();
