@@ -73,7 +73,7 @@ impl Operation {
 }
 
 pub fn parameter(segment: &str) -> Option<&str> {
-    segment.strip_prefix('{')?.strip_suffix('}')
+    segment.strip_circumfix('{', '}')
 }
 
 impl TryFrom<String> for Operation {

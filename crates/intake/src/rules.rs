@@ -295,7 +295,7 @@ fn wanted_labels(selector: &Selector) -> Vec<(String, String)> {
 /// A text that a simple regular expression matches.
 fn example_of(pattern: &str) -> Option<String> {
     let whole = pattern.trim_start_matches('^').trim_end_matches('$');
-    let whole = whole.strip_prefix('(').and_then(|rest| rest.strip_suffix(')')).unwrap_or(whole);
+    let whole = whole.strip_circumfix('(', ')').unwrap_or(whole);
     let branch = whole.split('|').find(|branch| names_the_server(branch)).or(whole.split('|').next())?;
     let text = if branch == ".*" || branch == ".+" { "vault" } else { branch };
     let text = text.replace(".*", "").replace(".+", "0").replace("[0-9]+", "0").replace("[0-9]", "0");

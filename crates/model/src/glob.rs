@@ -4,7 +4,7 @@
 pub fn fits_glob(pattern: &str, text: &str) -> bool {
     let Some((first, rest)) = pattern.split_once('*') else { return pattern == text };
     let (middle, last) = rest.rsplit_once('*').unwrap_or(("", rest));
-    let inner = text.strip_prefix(first).and_then(|text| text.strip_suffix(last));
+    let inner = text.strip_circumfix(first, last);
     let found = |inner: &str| {
         middle.split('*').try_fold(inner, |left, part| Some(left.split_once(part)?.1)).is_some()
     };

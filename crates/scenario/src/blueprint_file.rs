@@ -18,7 +18,7 @@ use vaultquake_model::{Blueprint, RuleExtras};
 
 /// The names of the built-in blueprints.
 pub fn built_in_blueprints() -> Vec<&'static str> {
-    let in_their_folder = |(path, _): (&'static str, _)| path.strip_prefix(BLUEPRINTS)?.strip_suffix(".yaml");
+    let in_their_folder = |(path, _): (&'static str, _)| path.strip_circumfix(BLUEPRINTS, ".yaml");
     shipped_files().filter_map(in_their_folder).collect()
 }
 

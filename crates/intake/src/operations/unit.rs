@@ -50,7 +50,7 @@ impl Unit {
     /// The unit of this name, if this one is its template.
     pub fn instance(&self, name: &str) -> Option<Self> {
         let (start, end) = self.name.split_once('@')?;
-        let instance = name.strip_prefix(start)?.strip_prefix('@')?.strip_suffix(end)?;
+        let instance = name.strip_prefix(start)?.strip_circumfix('@', end)?;
         let mut options = self.options.clone();
         options.iter_mut().for_each(|(_, option)| option.value = option.value.replace("%i", instance));
         Some(Self { name: name.to_owned(), file: self.file.clone(), options, ..*self })

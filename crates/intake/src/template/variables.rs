@@ -97,7 +97,7 @@ fn inventory(text: &str) -> Variables {
     let mut section = "";
     for line in text.lines().map(str::trim).filter(|line| !line.is_empty() && !line.starts_with(['#', ';'])) {
         let host = line.split_whitespace().next().unwrap_or_default();
-        if let Some(name) = line.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+        if let Some(name) = line.strip_circumfix('[', ']') {
             section = name;
         } else if section.ends_with(":vars") {
             variables.extend(assignments([line].into_iter()));

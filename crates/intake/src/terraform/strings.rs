@@ -86,7 +86,7 @@ fn of_known(name: &str, texts: &[&str]) -> Option<Value> {
 
 fn replace(text: &str, old: &str, new: &str) -> Option<String> {
     let fits = |matches: usize| matches.saturating_mul(new.len()) <= BYTES_MAX;
-    match old.strip_prefix('/').and_then(|rest| rest.strip_suffix('/')) {
+    match old.strip_circumfix('/', '/') {
         Some(pattern) if fits(text.len()) => {
             Some(Regex::new(pattern).ok()?.replace_all(text, new).into_owned())
         }

@@ -213,7 +213,7 @@ impl NotRead {
 
 impl CutList {
     fn is_before(&self, path: &str) -> bool {
-        let name = path.strip_prefix(&self.before).and_then(|rest| rest.strip_suffix(&self.after));
+        let name = path.strip_circumfix(&self.before, &self.after);
         name.is_some_and(|name| name > self.last.as_str())
     }
 }

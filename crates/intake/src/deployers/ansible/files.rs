@@ -245,5 +245,5 @@ pub fn words(line: &str) -> impl Iterator<Item = &str> {
 }
 
 pub fn unquoted(text: &str) -> &str {
-    ['"', '\''].into_iter().find_map(|quote| text.strip_prefix(quote)?.strip_suffix(quote)).unwrap_or(text)
+    ['"', '\''].into_iter().find_map(|quote| text.strip_circumfix(quote, quote)).unwrap_or(text)
 }

@@ -115,7 +115,7 @@ impl Inventory {
             let location = source.location(number);
             let words: Vec<_> = words(line).take_while(|word| !word.starts_with(['#', ';'])).collect();
             let Some((first, rest)) = words.split_first() else { continue };
-            if let Some(name) = first.strip_prefix('[').and_then(|rest| rest.strip_suffix(']')) {
+            if let Some(name) = first.strip_circumfix('[', ']') {
                 section = name;
                 self.group(name.split(':').next().unwrap_or(name));
             } else if let Some(group) = section.strip_suffix(":vars") {

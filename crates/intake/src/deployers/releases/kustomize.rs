@@ -151,8 +151,7 @@ impl<'f, 't> Kustomize<'f, 't> {
         }
         let lines = texts("envs").filter_map(open).flat_map(|source| source.text.lines());
         for (key, value) in lines.chain(texts("literals")).filter_map(|line| line.split_once('=')) {
-            let unquoted =
-                ['"', '\''].iter().find_map(|quote| value.strip_prefix(*quote)?.strip_suffix(*quote));
+            let unquoted = ['"', '\''].iter().find_map(|quote| value.strip_circumfix(*quote, *quote));
             *data.entry(key, &entry.location) = Node::from_text(unquoted.unwrap_or(value), &entry.location);
         }
         bundle.objects.push(object);

@@ -159,7 +159,7 @@ impl Layers {
                 };
                 let value = setting.index(&"value".into());
                 let text = value.written();
-                let list = text.strip_prefix('{').and_then(|rest| rest.strip_suffix('}'));
+                let list = text.strip_circumfix('{', '}');
                 let value = match list {
                     Some(items) => items.split(',').collect::<Value>().within(&value),
                     None if text == "null" => Value::from(&serde_json::Value::Null),

@@ -224,8 +224,7 @@ impl<'h> Hosting<'h> {
             let (label, domain) = name.split_at(first_label(name).len());
             let is_like = |known_name: &String| {
                 known_name
-                    .strip_prefix(label)
-                    .and_then(|rest| rest.strip_suffix(domain))
+                    .strip_circumfix(label, domain)
                     .is_some_and(|rest| !rest.contains(char::is_alphabetic))
             };
             let is_plausible = self.backend.public_name.as_ref() == Some(name)
