@@ -41,13 +41,9 @@ impl SignatureVerificationAlgorithm for P521 {
             P521::Sha384 => Sha384::digest(message).to_vec(),
             P521::Sha512 => Sha512::digest(message).to_vec(),
         };
-        // The same number at the length of the curve. The crate refuses a hash as short as SHA-256.
-        let mut padded = p521::FieldBytes::default();
-        let start = padded.len() - hash.len();
-        padded[start..].copy_from_slice(&hash);
         let key = VerifyingKey::from_sec1_bytes(key).map_err(|_| InvalidSignature)?;
         let signature = Signature::from_der(signature).map_err(|_| InvalidSignature)?;
-        key.verify_prehash(&padded, &signature).map_err(|_| InvalidSignature)
+        key.verify_prehash(&hash, &signature).map_err(|_| InvalidSignature)
     }
 
     fn public_key_alg_id(&self) -> AlgorithmIdentifier {
