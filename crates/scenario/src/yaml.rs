@@ -131,7 +131,7 @@ fn explain(source: &Source, error: &Error, examples: &'static str) -> Diagnostic
     }
     let example = example(examples, &path);
     let (message, help) = describe_error(error, source.confidential, example);
-    // The parser names the last key of the mapping. At the top level that can be any line of the file.
+    // The parser names the start of the mapping. At the top level that line is not at fault.
     if matches!(error, Error::SerdeMissingField { .. }) && location.column() == 1 {
         location = Location::UNKNOWN;
     }
