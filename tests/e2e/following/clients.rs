@@ -89,7 +89,7 @@ impl Clients {
         let history = self.history.clone();
         self.runtime.spawn(async move {
             let mut ticks = tokio::time::interval(EVERY);
-            for number in 0.. {
+            for number in 0..=usize::MAX {
                 ticks.tick().await;
                 tokio::spawn(write(routes.clone(), number, history.clone()));
             }
