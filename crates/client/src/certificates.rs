@@ -111,6 +111,8 @@ impl RunCa {
     ) -> io::Result<(Certificate, KeyPair)> {
         let mut params = CertificateParams::new(names).map_err(io::Error::other)?;
         params.distinguished_name.push(DnType::CommonName, subject);
+        // Python refuses a certificate without it.
+        params.use_authority_key_identifier_extension = true;
         if validity == Validity::Over {
             let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_err(io::Error::other)?;
             params.not_after = date_time_ymd(1970, 1, 1) + now - OVER_SINCE;
@@ -126,9 +128,27 @@ mod tests {
     use super::*;
     use std::net::Ipv4Addr;
     use std::os::unix::fs::PermissionsExt;
+    use x509_parser::extensions::ParsedExtension;
     use x509_parser::pem::Pem;
 
     const HERE: IpAddr = IpAddr::V4(Ipv4Addr::LOCALHOST);
+
+    #[test]
+    fn a_certificate_names_the_key_of_its_authority() {
+        let folder = tempfile::tempdir().unwrap();
+        let identity = RunCa::create(folder.path()).unwrap().identity(&["n1".to_owned()]).unwrap();
+        let pem = |text: &str| Pem::iter_from_buffer(text.as_bytes()).next().unwrap().unwrap();
+        let issued = pem(&identity.certificate);
+        let issued = issued.parse_x509().unwrap();
+        let authority = pem(&identity.ca);
+        let authority = authority.parse_x509().unwrap();
+        let named = issued.extensions().iter().find_map(|extension| match extension.parsed_extension() {
+            ParsedExtension::AuthorityKeyIdentifier(named) => named.key_identifier.as_ref(),
+            _ => None,
+        });
+        let named = ParsedExtension::SubjectKeyIdentifier(named.expect("it names a key").clone());
+        assert!(authority.extensions().iter().any(|extension| *extension.parsed_extension() == named));
+    }
 
     #[test]
     fn renewal_replaces_certificate_and_key_and_keeps_the_key_private() {
