@@ -53,7 +53,8 @@ class Authority:
         self.folder = folder
         key = new_key(folder)
         self.own = Pair(key.with_suffix(".pem"), key)
-        openssl("req", "-x509", "-key", key, "-subj", f"/CN={name}", "-days", 365, "-out", self.own.certificate)
+        openssl("req", "-x509", "-key", key, "-subj", f"/CN={name}", "-days", 365,
+                "-addext", "keyUsage=critical,keyCertSign,cRLSign", "-out", self.own.certificate)
 
     def issue(self, subject, *extensions, key=None, serial=None):
         pair = Pair(self.folder / f"{os.urandom(6).hex()}.pem", key or new_key(self.folder))
