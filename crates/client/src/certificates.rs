@@ -4,7 +4,7 @@
 use crate::fingerprint;
 use rcgen::{
     BasicConstraints, Certificate, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair,
-    KeyUsagePurpose, date_time_ymd,
+    KeyUsagePurpose, PKCS_ECDSA_P256_SHA256, date_time_ymd,
 };
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
@@ -43,6 +43,11 @@ pub enum Validity {
 const OVER_SINCE: Duration = Duration::from_secs(60);
 const A_DAY: Duration = Duration::from_secs(24 * 3600);
 
+/// A key on P-256. The library's default is P-384, which does not fit ES256 and makes handshakes slower.
+pub fn new_key() -> Result<KeyPair, rcgen::Error> {
+    KeyPair::generate_for(&PKCS_ECDSA_P256_SHA256)
+}
+
 impl RunCa {
     pub fn create(folder: &Path) -> io::Result<Self> {
         fs::create_dir_all(folder)?;
@@ -50,7 +55,7 @@ impl RunCa {
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.distinguished_name.push(DnType::CommonName, "vaultquake run CA");
-        let key = KeyPair::generate().map_err(io::Error::other)?;
+        let key = new_key().map_err(io::Error::other)?;
         let issuer = CertifiedIssuer::self_signed(params, key).map_err(io::Error::other)?;
         fs::write(folder.join("ca.pem"), issuer.pem())?;
         Ok(Self { issuer, folder: folder.to_owned() })
@@ -118,7 +123,7 @@ impl RunCa {
             params.not_after = date_time_ymd(1970, 1, 1) + now - OVER_SINCE;
             params.not_before = params.not_after - A_DAY;
         }
-        let key = KeyPair::generate().map_err(io::Error::other)?;
+        let key = new_key().map_err(io::Error::other)?;
         Ok((params.signed_by(&key, &self.issuer).map_err(io::Error::other)?, key))
     }
 }

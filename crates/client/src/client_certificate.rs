@@ -1,6 +1,7 @@
 //! A certificate with its key, by which a client logs in.
 
-use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose, KeyPair};
+use crate::certificates::new_key;
+use rcgen::{CertificateParams, DnType, ExtendedKeyUsagePurpose};
 use rustls::client::ResolvesClientCert;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -27,7 +28,7 @@ impl ClientCertificate {
         // With these it has the identifier of its key, by which servers recognise a trusted certificate.
         params.is_ca = rcgen::IsCa::ExplicitNoCa;
         params.use_authority_key_identifier_extension = true;
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let pem = params.self_signed(&key)?.pem();
         Ok((Self::from_pem(pem.as_bytes(), key.serialize_pem().as_bytes())?, pem))
     }

@@ -7,6 +7,7 @@ use ring::signature::{
     self, ECDSA_P256_SHA256_FIXED_SIGNING as ES256, EcdsaKeyPair, KeyPair, UnparsedPublicKey,
 };
 use serde_json::{Value, json};
+use vaultquake_client::certificates::new_key;
 use vaultquake_model::error::{Error, Result};
 
 pub struct JwtKey(EcdsaKeyPair);
@@ -24,7 +25,7 @@ impl JwtKey {
 
     /// A new key, and its public half as PEM.
     pub fn with_public_pem() -> Result<(Self, String)> {
-        let pair = rcgen::KeyPair::generate()?;
+        let pair = new_key()?;
         Ok((Self::from_pkcs8(pair.serialized_der())?, pair.public_key_pem()))
     }
 
@@ -46,4 +47,18 @@ impl JwtKey {
 
 pub(crate) fn encode(value: &Value) -> String {
     URL_SAFE_NO_PAD.encode(value.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_key_with_a_public_pem_signs_with_es256() {
+        let (key, pem) = JwtKey::with_public_pem().unwrap();
+        assert!(pem.starts_with("-----BEGIN PUBLIC KEY-----"), "{pem}");
+        let token = key.sign(&json!({ "sub": "shop" })).unwrap();
+        let (signed, signature) = token.rsplit_once('.').unwrap();
+        assert!(key.has_signed(signed, &URL_SAFE_NO_PAD.decode(signature).unwrap()));
+    }
 }

@@ -6,9 +6,10 @@ use super::x509;
 use crate::{CaseContext, CaseError, Cases, Checked, Source};
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateSigningRequestParams, CertifiedIssuer, DnType, IsCa,
-    KeyPair, KeyUsagePurpose,
+    KeyUsagePurpose,
 };
 use serde_json::json;
+use vaultquake_client::certificates::new_key;
 
 const ROLE: &str = "consciousness-services";
 const HOST: &str = "engine.consciousness.internal";
@@ -43,7 +44,7 @@ async fn external(ctx: &CaseContext) -> Checked<(Pki, String, String)> {
     params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
     params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
     params.distinguished_name.push(DnType::CommonName, "A public root");
-    let key = KeyPair::generate().map_err(CaseError::broken)?;
+    let key = new_key().map_err(CaseError::broken)?;
     let root = CertifiedIssuer::self_signed(params, key).map_err(CaseError::broken)?;
     let mut request = CertificateSigningRequestParams::from_pem(&request)
         .map_err(|error| CaseError::differs("a request that other programs can read", error.to_string()))?;

@@ -15,7 +15,7 @@ use crate::replay::networks::Networks;
 use crate::replay::request::{MADE_UP, Operation, Request};
 use jiff::Timestamp;
 use rcgen::{
-    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa, KeyPair,
+    BasicConstraints, CertificateParams, CertifiedIssuer, DnType, ExtendedKeyUsagePurpose, IsCa,
     date_time_ymd,
 };
 use ring::hmac;
@@ -23,6 +23,7 @@ use serde_json::{Value, json};
 use std::cell::Cell;
 use std::collections::HashMap;
 use vaultquake_client::ClientCertificate;
+use vaultquake_client::certificates::new_key;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
@@ -186,7 +187,7 @@ impl<'p> Preparer<'p> {
     /// Adds a role that trusts a certificate of ours.
     async fn certificate(&self, mount: &str, part: LoginPart, date: Timestamp) -> Result<Trial> {
         let name = random_name();
-        let key = KeyPair::generate()?;
+        let key = new_key()?;
         let [mut authority, mut client] = [MADE_UP, &name].map(|name| {
             let mut params = CertificateParams::default();
             params.distinguished_name.push(DnType::CommonName, name);
@@ -198,7 +199,7 @@ impl<'p> Preparer<'p> {
         client.use_authority_key_identifier_extension = true;
         let expiring = if part == LoginPart::Authority { &mut authority } else { &mut client };
         expiring.not_after = date_time_ymd(1970, 1, 1) + date.as_duration().unsigned_abs();
-        let authority = CertifiedIssuer::self_signed(authority, KeyPair::generate()?)?;
+        let authority = CertifiedIssuer::self_signed(authority, new_key()?)?;
         let certificate_pem = client.signed_by(&key, &authority)?.pem();
         let trusted = if part == LoginPart::Pinned { certificate_pem.clone() } else { authority.pem() };
         self.server

@@ -11,6 +11,7 @@ use rcgen::{
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_client::ClientCertificate;
+use vaultquake_client::certificates::new_key;
 use vaultquake_model::error::{Error, Result};
 use x509_parser::pem::parse_x509_pem;
 
@@ -38,7 +39,7 @@ impl Authority {
             params.is_ca = IsCa::Ca(BasicConstraints::Unconstrained);
             params.key_usages = vec![KeyUsagePurpose::KeyCertSign];
             params.distinguished_name.push(DnType::CommonName, name);
-            KeyPair::generate().and_then(|key| CertifiedIssuer::self_signed(params, key)).map_err(Error::from)
+            new_key().and_then(|key| CertifiedIssuer::self_signed(params, key)).map_err(Error::from)
         };
         let theirs: BTreeSet<&str> = survey.roles.values().filter_map(Role::certificate).collect();
         let ours = theirs
@@ -58,7 +59,7 @@ impl Authority {
             return None;
         }
         let issuer = self.stand_in(role)?;
-        let key = KeyPair::generate().ok()?;
+        let key = new_key().ok()?;
         let mut params = params(&role.name, &role.settings);
         params.distinguished_name.push(DnType::CommonName, common_name);
         shown(params.signed_by(&key, issuer).ok()?.pem(), &key)
@@ -66,8 +67,8 @@ impl Authority {
 
     /// The certificate that the role has to trust, and the logins.
     pub fn logins(&self, role: &Role) -> Option<(String, Vec<Request>)> {
-        let key = KeyPair::generate().ok()?;
-        let other_key = KeyPair::generate().ok()?;
+        let key = new_key().ok()?;
+        let other_key = new_key().ok()?;
         let allowed = params(&role.name, &role.settings);
         let ours = self.stand_in(role)?;
         let issued = allowed.signed_by(&key, ours).ok()?.pem();
