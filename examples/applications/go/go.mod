@@ -1,5 +1,5 @@
 module example/app
 
-go 1.24.0
+go 1.27
 
 require github.com/hashicorp/vault/api v1.23.0
