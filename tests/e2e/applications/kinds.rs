@@ -96,7 +96,8 @@ expect: [app-recovers]
     Ok(())
 }
 
-/// With a TTL of 4 s, all of these pollers look alike.
+/// With a TTL of a few seconds, all of these pollers look alike. The token of `trusts` expires between
+/// its reads.
 pub fn long_lived_tokens() -> Result<(), Failed> {
     let directory = place("long-lived-tokens");
     let by_the_clock = |on_error: &str| {
@@ -115,7 +116,7 @@ pub fn long_lived_tokens() -> Result<(), Failed> {
 applications:
   - { id: leaks, command: [sh, leaks.sh], secrets: kv.yaml, approle: { token_ttl: 4s }, recovers_within: 8s }
   - { id: reuses, command: [sh, reuses.sh], secrets: kv.yaml, approle: { token_ttl: 4s }, recovers_within: 8s }
-  - { id: trusts, command: [sh, trusts.sh], secrets: kv.yaml, approle: { token_ttl: 4s }, recovers_within: 8s }
+  - { id: trusts, command: [sh, trusts.sh], secrets: kv.yaml, approle: { token_ttl: 3s }, recovers_within: 8s }
 steady: 14s
 timeline: [{ at: 0s, revoke-logins: all }]
 recovery: { hold: 12s }

@@ -224,6 +224,13 @@ impl Ledger {
         Duration::try_from_secs_f64(left_ms / 1e3).unwrap_or_default()
     }
 
+    /// Whether it has logged in, and has not logged out since. The token may have expired.
+    pub fn keeps_last_login(&self) -> bool {
+        let state = self.state();
+        let last_login = state.credentials.iter().rfind(|held| held.issued.is_of_login());
+        last_login.is_some_and(|held| !held.is_revoked)
+    }
+
     /// The valid tokens for which it has logged in.
     pub fn logins(&self) -> Vec<(u32, String)> {
         let state = self.state();

@@ -33,7 +33,7 @@ impl RunningApplication {
     pub async fn prepare_for_revocation(&self) {
         let time_left = || self.ledger.time_left(HeldKind::Token).unwrap_or_default();
         let Some(interval) = self.ledger.polling_interval() else { return };
-        if self.ledger.logins().is_empty() || time_left() > SHORT_TTL_MAX || !self.raise_token_ttl().await {
+        if !self.ledger.keeps_last_login() || time_left() > SHORT_TTL_MAX || !self.raise_token_ttl().await {
             return;
         }
         poll_until(time_left() + interval + MARGIN, || time_left() > SHORT_TTL_MAX).await;

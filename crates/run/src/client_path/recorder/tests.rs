@@ -102,6 +102,23 @@ fn credentials_are_followed_wherever_they_are_sent_and_never_written() {
 }
 
 #[test]
+fn a_login_is_kept_after_its_expiry_but_not_after_a_logout() {
+    let (_folder, ledger) = ledger();
+    assert!(!ledger.keeps_last_login());
+
+    let login = br#"{"auth": {"client_token": "s.short", "lease_duration": 1}}"#;
+    ledger.begin("PUT", "/v1/auth/approle/login", "", &[]).end(200, login);
+    std::thread::sleep(Duration::from_millis(1100));
+    assert_eq!(ledger.logins(), []);
+    assert!(ledger.keeps_last_login());
+
+    let login = br#"{"auth": {"client_token": "s.next", "lease_duration": 60}}"#;
+    ledger.begin("PUT", "/v1/auth/approle/login", "", &[]).end(200, login);
+    ledger.begin("PUT", "/v1/auth/token/revoke-self", "s.next", &[]).end(204, &[]);
+    assert!(!ledger.keeps_last_login());
+}
+
+#[test]
 fn a_certificate_is_followed_but_not_a_stored_copy_of_one() {
     let (_folder, ledger) = ledger();
     let expiration = jiff::Timestamp::now().as_second() + 60;
