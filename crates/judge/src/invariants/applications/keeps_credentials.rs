@@ -91,7 +91,7 @@ impl Lapse<'_> {
 fn lapses<'l>(life: &Life, all: &[&'l Credential], process: &Process) -> Vec<Lapse<'l>> {
     let is_of_pool = |held: &&&Credential| {
         held.issued.kind == HeldKind::Lease
-            && !held.renewals.is_empty()
+            && held.is_renewal_requested
             && held.entry.t_ms < all[0].entry.t_ms + BEGINNING_MS
     };
     let (first, later) = all.split_at(all.iter().take_while(is_of_pool).count().max(1));
@@ -156,8 +156,8 @@ fn judge(life: &Life, found: &mut Findings) {
         let mut sources: Vec<_> = life.sources(&process.ms).into_iter().collect();
         sources.sort_by_key(|(_, all)| all[0].issued.kind == HeldKind::Token);
         for (source, all) in sources {
+            let is_renewed = all.iter().any(|held| held.is_renewal_requested);
             for lapse in lapses(life, &all, process).iter().filter(|it| !it.is_handover(life)) {
-                let is_renewed = all.iter().any(|held| !held.renewals.is_empty());
                 if is_needed(life, lapse, is_renewed, found) {
                     judge_lapse(life, lapse, found);
                     longest_ms = longest_ms.max(lapse.ms.end - lapse.ms.start);
@@ -224,11 +224,7 @@ fn is_needed(life: &Life, lapse: &Lapse, is_renewed: bool, found: &mut Findings)
     if is_renewed || life.spec.is_none() {
         return is_renewed;
     }
-    if lapse.is_replaced
-        && life.health.is_empty()
-        && lapse.lost.end != End::RevokedByFault
-        && disturbed_from_ms(life, lapse).is_none()
-    {
+    if lapse.is_replaced && life.health.is_empty() && !is_in_time(life, lapse, &[]) {
         found.undecided = Some(format!(
             "replaced its {} only after it had ended; --probe would show whether it missed it",
             lapse.lost.name()
@@ -281,6 +277,11 @@ fn chance_ms(life: &Life, lapse: &Lapse, failed_ms: &[f64]) -> Option<f64> {
     starts.zip(ends).map(|(start, end)| life.chance_ms(start..end)).reduce(f64::max)
 }
 
+/// Whether a fault explains the lapse, and the application's time to recover covers it.
+fn is_in_time(life: &Life, lapse: &Lapse, failed_ms: &[f64]) -> bool {
+    chance_ms(life, lapse, failed_ms).is_some_and(|ms| ms <= life.within_ms())
+}
+
 fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
     let lost = lapse.lost;
     let culprit = culprit(life, lapse);
@@ -289,16 +290,14 @@ fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
         found.undecided = Some(OUTLASTED.into());
         return;
     }
-    let is_in_time =
-        |failed_ms: &[f64]| chance_ms(life, lapse, failed_ms).is_some_and(|ms| ms <= life.within_ms());
-    if is_in_time(&[]) {
+    if is_in_time(life, lapse, &[]) {
         if !lapse.is_replaced && life.spec.is_none_or(|spec| !spec.restart) {
             found.undecided =
                 Some(format!("ended without its {}, before its time to recover was over", lost.name()));
         }
         return;
     }
-    if is_in_time(&failed_upkeep_ms(life, lapse)) {
+    if is_in_time(life, lapse, &failed_upkeep_ms(life, lapse)) {
         found.undecided = Some(format!(
             "lost its {} while its requests got a server error or no response, although the cluster \
              served others; check its timeout and the server's log",

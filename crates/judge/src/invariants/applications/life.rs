@@ -93,6 +93,8 @@ pub struct Credential<'f> {
     pub issued: &'f IssuedCredential,
     pub entry: &'f Entry,
     pub renewals: Vec<&'f Entry>,
+    /// Whether the application requested a renewal before the end, whatever the response.
+    pub is_renewal_requested: bool,
     /// As the application was last told.
     pub expires_ms: f64,
     pub end_ms: f64,
@@ -186,6 +188,7 @@ impl<'f> Life<'f> {
             }
         }
         life.requests.sort_by(|a, b| a.sent_ms.total_cmp(&b.sent_ms));
+        life.mark_requested_renewals();
         life.mark_dead_ends();
         life.complete_outages();
         life
@@ -231,6 +234,7 @@ impl<'f> Life<'f> {
                     issued,
                     entry,
                     renewals,
+                    is_renewal_requested: false,
                     expires_ms,
                     end_ms: expires_ms,
                     end: End::Expired,
@@ -250,6 +254,7 @@ impl<'f> Life<'f> {
                     held.expires_ms = after(*ttl_s);
                     held.end_ms = after(*ttl_s);
                     held.renewals.push(entry);
+                    held.is_renewal_requested = true;
                 }
             }
             Seen::Revoked { credential, by_fault } => {
@@ -275,6 +280,17 @@ impl<'f> Life<'f> {
         if let Some(process) = self.processes.last_mut().filter(|process| process.ms.end >= t_ms) {
             process.ms.end = t_ms;
             process.exit = exit;
+        }
+    }
+
+    fn mark_requested_renewals(&mut self) {
+        for sent in &self.requests {
+            if let Some(number) = sent.request.renews
+                && let Some(held) = self.credentials.get_mut(number as usize)
+                && sent.sent_ms < held.end_ms
+            {
+                held.is_renewal_requested = true;
+            }
         }
     }
 

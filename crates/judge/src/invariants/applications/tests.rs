@@ -3,7 +3,7 @@
 use super::script::*;
 use super::*;
 use Verdict::{Fail, Inconclusive, Pass};
-use vaultquake_model::ApplicationEvent as Seen;
+use vaultquake_model::{ApplicationEvent as Seen, RecordedRequest};
 
 #[test]
 fn a_lease_must_outlast_a_failed_renewal_its_maximum_ttl_and_its_token() {
@@ -59,6 +59,42 @@ fn a_lease_must_outlast_a_failed_renewal_its_maximum_ttl_and_its_token() {
             (started().issue(30, CREDS, 20).until(40), Inconclusive, "--probe"),
             (started().outage(3..5).renew(10, 20).until(25), Inconclusive, "no renewal met a fault"),
             (refused().at(5, Seen::Bypassed).until(60), Inconclusive, "no recorder"),
+        ],
+    );
+}
+
+#[test]
+fn a_lease_is_needed_even_if_none_of_its_renewals_succeeded() {
+    let refused = || started().outage(9..15).send([10, 11], "sys/leases/renew", 429, 1);
+    let pool = || {
+        let second = RecordedRequest {
+            path: "sys/leases/renew".into(),
+            status: Some(429),
+            renews: Some(LEASE + 1),
+            ..Default::default()
+        };
+        refused().issue(1, CREDS, 20).send_as([10], second, 1)
+    };
+    expect(
+        keeps_credentials::check,
+        vec![
+            (refused().issue(54, CREDS, 20).until(60), Fail, "after 2 failed requests"),
+            (refused().issue(30, CREDS, 20).until(40), Pass, "for up to 9"),
+            (pool().issue(16, CREDS, 99).until(60), Fail, "stopped renewing its lease"),
+        ],
+    );
+}
+
+#[test]
+fn a_late_replacement_is_undecided_if_the_lease_may_not_have_been_needed() {
+    let rotates = || started().issue(15, CREDS, 20).outage(29..33).send([30], CREDS, 503, 1);
+    let renews_at_next_use = started().outage(9..15).send([70], "sys/leases/renew", 400, 1);
+    expect(
+        keeps_credentials::check,
+        vec![
+            (rotates().issue(70, CREDS, 20).until(80), Inconclusive, "--probe"),
+            (rotates().issue(45, CREDS, 20).until(60), Pass, ""),
+            (renews_at_next_use.issue(70, CREDS, 20).until(80), Inconclusive, "--probe"),
         ],
     );
 }
