@@ -21,18 +21,18 @@ public class App {
     var ca = SslConfiguration.KeyStoreConfiguration.of(new FileSystemResource(System.getenv("VAULT_CACERT")), null, "PEM");
     var timeouts = mended ? new ClientOptions(ofSeconds(3), ofSeconds(3)) : new ClientOptions();
     var http = ClientHttpRequestFactoryFactory.create(timeouts, SslConfiguration.unconfigured().withTrustStore(ca));
-    var rest = VaultClients.createRestTemplate(endpoint, http);
+    var client = VaultClient.builder().endpoint(endpoint).requestFactory(http).build();
     var login = new AppRoleAuthentication(AppRoleAuthenticationOptions.builder()
         .roleId(RoleId.provided(System.getenv("VAULT_ROLE_ID")))
-        .secretId(SecretId.provided(System.getenv("VAULT_SECRET_ID"))).build(), rest);
+        .secretId(SecretId.provided(System.getenv("VAULT_SECRET_ID"))).build(), client);
     var scheduler = new ThreadPoolTaskScheduler();
     scheduler.setDaemon(true);
     scheduler.initialize();
     // Mended: renew with 14 s left, and replace a token that is granted 15 s or less.
     var session = mended
-        ? new LifecycleAwareSessionManager(login, scheduler, rest, new FixedTimeoutRefreshTrigger(ofSeconds(14), ofSeconds(15)))
-        : new LifecycleAwareSessionManager(login, scheduler, rest);
-    var leases = new SecretLeaseContainer(new VaultTemplate(endpoint, http, session), scheduler);
+        ? new LifecycleAwareSessionManager(login, scheduler, client, new FixedTimeoutRefreshTrigger(ofSeconds(14), ofSeconds(15)))
+        : new LifecycleAwareSessionManager(login, scheduler, client);
+    var leases = new SecretLeaseContainer(new VaultTemplate(client, session), scheduler);
     leases.addLeaseListener(event -> System.out.println(event.getClass().getSimpleName()));
     leases.requestRotatingSecret("database/creds/workflow-readonly");
     leases.afterPropertiesSet();
@@ -51,7 +51,7 @@ public class App {
   /** The container never retries a failed read, so restart it after an error or a new login. */
   static void mended(LifecycleAwareSessionManager session, SecretLeaseContainer leases) throws Exception {
     var failed = new AtomicBoolean();
-    leases.addErrorListener((event, error) -> failed.set(true));
+    leases.addErrorListener((_, _) -> failed.set(true));
     String owner = null;
     while (true) {
       try {
