@@ -63,11 +63,13 @@ runs:
         [ "$got" = "${SHA256,,}" ] || fail "$archive has the SHA-256 $got, which is not the expected one; it was not unpacked"
         tar -xzf "$archive"
         echo "$PWD/vaultquake/bin" >> "$GITHUB_PATH"
-        echo "folder=$PWD" >> "$GITHUB_OUTPUT"
-        # Workflows share their caches. The name of one can have a comma, which a key must not have.
-        echo "workflow=$(sha256sum <<< "${GITHUB_WORKFLOW:-}" | cut -c 1-16)" >> "$GITHUB_OUTPUT"
-        # Only the servers: the rest of the cache can contain keys.
-        echo "servers=${VAULTQUAKE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/vaultquake}/servers" >> "$GITHUB_OUTPUT"
+        {
+          echo "folder=$PWD"
+          # Workflows share their caches. The name of one can have a comma, which a key must not have.
+          echo "workflow=$(sha256sum <<< "${GITHUB_WORKFLOW:-}" | cut -c 1-16)"
+          # Only the servers: the rest of the cache can contain keys.
+          echo "servers=${VAULTQUAKE_CACHE:-${XDG_CACHE_HOME:-$HOME/.cache}/vaultquake}/servers"
+        } >> "$GITHUB_OUTPUT"
 
     - name: Restore the servers
       id: restore
