@@ -91,7 +91,7 @@ pub struct NodeTurn {
     pub kind: TurnKind,
     pub led: bool,
     pub handling: BalancerHandling,
-    /// See [`crate::DrainCommands::substitute`].
+    /// See [`vaultquake_model::DrainCommands::substitute`].
     pub has_substitute: bool,
     pub took_ms: f64,
 }
