@@ -83,24 +83,24 @@ impl Bench {
         if waiting.is_empty() {
             return;
         }
-        let mut locations = self.slots.lock().unwrap();
+        let mut slots = self.slots.lock().unwrap();
         // A long drill that starts last would run alone. The order matters only if time may run out.
-        if self.obstacle(2 * time_for(waiting.iter().map(Job::length), locations.now)).is_none() {
+        if self.obstacle(2 * time_for(waiting.iter().map(Job::length), slots.now)).is_none() {
             waiting.make_contiguous().sort_by_key(|job| std::cmp::Reverse(job.length()));
         }
         let began = Instant::now();
         let total = waiting.len();
         let mut done = 0;
-        let estimate = duration(time_for(waiting.iter().map(Job::length), locations.now).as_secs_f64());
+        let estimate = duration(time_for(waiting.iter().map(Job::length), slots.now).as_secs_f64());
         self.console.line(&format!("{purpose}: {}, about {estimate}", counted(total as u64, "run")));
         let bar = frontend::installed().and_then(|frontend| frontend.progress_bar(String::new()));
-        let siblings = &ParallelRuns::crowded(locations.most);
+        let siblings = &ParallelRuns::crowded(slots.most);
         let mut busy_share = BusyShare::watch();
         std::thread::scope(|scope| {
             let mut running: Vec<Running> = Vec::new();
             while !(waiting.is_empty() && running.is_empty()) {
                 self.drop_what_cannot_start(&mut waiting);
-                match locations.step(busy_share.take(), running.len() as u16) {
+                match slots.step(busy_share.take(), running.len() as u16) {
                     Step::Start => running.extend(waiting.pop_front().map(|job| {
                         let stop = Stop::default();
                         let own_stop = stop.clone();
@@ -120,7 +120,7 @@ impl Bench {
                     .for_each(|run| run.abort(FILE_FAILS));
                 let ended: Vec<_> = running.extract_if(.., |run| run.thread.is_finished()).collect();
                 let rest = running.iter().map(|run| run.job.length().saturating_sub(run.began.elapsed()));
-                let left = time_for(rest.chain(waiting.iter().map(Job::length)), locations.now);
+                let left = time_for(rest.chain(waiting.iter().map(Job::length)), slots.now);
                 let status = |done| match left.as_secs() {
                     0 => format!("{done} of {total}"),
                     left_s => format!("{done} of {total}, about {} left", duration(left_s as f64)),
@@ -132,7 +132,7 @@ impl Bench {
                         Some((again, Unusable { reason, remedy })) => {
                             self.console.line(&format!("{}: is repeated, because {reason}", job.name()));
                             if *remedy == Remedy::FewerRuns {
-                                locations.give_up_one();
+                                slots.give_up_one();
                             }
                             // Every drill gets its first run before any gets another.
                             waiting.insert(if again.attempt == 1 { 0 } else { waiting.len() }, again);

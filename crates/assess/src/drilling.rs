@@ -7,7 +7,7 @@ use crate::change::{Reach, Side, judge_change, lost_backup};
 use crate::comparison::PAIRS_MIN;
 use crate::conclusion::Conclusion;
 use crate::equipment::other_server;
-use crate::experiments::{compare_drills, doubtful, try_fixes};
+use crate::experiments::{compare_drills, try_fixes, unconfirmed_drills};
 use crate::forecast::forecast;
 use crate::plan::DrillSetting;
 use crate::rehearsals::Rehearsals;
@@ -228,7 +228,10 @@ impl Session<'_> {
             .chain((!self.options.no_fixes).then_some(Event::DeadVotersRemoved));
         let unread = of_voters.chain(current.events()).filter(|event| current.readings(*event).is_empty());
         self.bench.run("drills", unread.map(|event| (current, event)));
-        self.bench.run("confirming", doubtful(current).flat_map(|event| [(current, event); PAIRS_MIN - 1]));
+        self.bench.run(
+            "confirming",
+            unconfirmed_drills(current).flat_map(|event| [(current, event); PAIRS_MIN - 1]),
+        );
     }
 
     /// Each size runs alone, because loading a store takes the whole machine.
@@ -240,7 +243,7 @@ impl Session<'_> {
             sized.violations = current.violations.clone();
             self.bench.run(&format!("a takeover with {}", trial.fill.words()), [(&sized, Event::Takeover)]);
             let Some(reading) = sized.readings(Event::Takeover).pop() else {
-                current.record(Event::Takeover, Err(sized.why_not_run(Event::Takeover).into()));
+                current.record(Event::Takeover, Err(sized.reason_not_run(Event::Takeover).into()));
                 return Ok(());
             };
             current.record(Event::Takeover, Ok(reading.clone()));

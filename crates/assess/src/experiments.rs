@@ -33,7 +33,7 @@ impl RunsDrills for Bench {
 
 /// The drills whose one run may show only chance. An election can fail several times in a row, unless other
 /// drills show the same. And a crash can come just after the last write was synced.
-pub fn doubtful(current: &Variant) -> impl Iterator<Item = Event> {
+pub fn unconfirmed_drills(current: &Variant) -> impl Iterator<Item = Event> {
     let only_run =
         |event: Event| <[DrillResult; 1]>::try_from(current.readings(event)).ok().map(|[only]| only);
     let is_stuck = |event: &Event| {
@@ -81,7 +81,7 @@ fn settle(
     questions: &[Question],
     wants_more: fn(&Comparison) -> bool,
 ) -> Vec<Comparison> {
-    let mut asked = BTreeMap::<Event, usize>::new();
+    let mut requested = BTreeMap::<Event, usize>::new();
     loop {
         let comparisons: Vec<_> = questions.iter().map(|question| question.answer(before, after)).collect();
         let mut wanted = BTreeMap::<Event, usize>::new();
@@ -89,11 +89,11 @@ fn settle(
             let pairs = match so_far.pairs() {
                 pairs if so_far.outcome != Outcome::Unclear || pairs == 0 || !wants_more(so_far) => 0,
                 // A run that does not show the metric is no pair.
-                pairs if pairs < PAIRS_MIN && asked.get(&question.event) < Some(&PAIRS_MIN) => PAIRS_MIN,
+                pairs if pairs < PAIRS_MIN && requested.get(&question.event) < Some(&PAIRS_MIN) => PAIRS_MIN,
                 _ => PAIRS_MAX,
             };
             let pairs = pairs.max(question.pairs);
-            if asked.get(&question.event).is_none_or(|asked| *asked < pairs) {
+            if requested.get(&question.event).is_none_or(|requested| *requested < pairs) {
                 wanted.entry(question.event).and_modify(|other| *other = pairs.max(*other)).or_insert(pairs);
             }
         }
@@ -109,7 +109,7 @@ fn settle(
                 .map(move |side| (side, event))
         });
         bench.run(purpose, runs.collect::<Vec<_>>());
-        asked.extend(wanted);
+        requested.extend(wanted);
     }
 }
 
@@ -189,9 +189,9 @@ pub fn try_fixes(
         Result::<_>::Ok(variant)
     };
     let proposed = vaultquake_intake::fixes(&current.deployment).into_iter();
-    let asked = proposed
+    let with_questions = proposed
         .filter_map(|fix| question(&fix, risks, current).map(|(risk, question)| ((fix, risk), question)));
-    let (candidates, questions): (Vec<(Fix, &Risk)>, Vec<Question>) = asked.unzip();
+    let (candidates, questions): (Vec<(Fix, &Risk)>, Vec<Question>) = with_questions.unzip();
     let mut trials = Trials { fixes: Vec::new(), edits: Vec::new(), side_effects: Vec::new(), patched: None };
     if candidates.is_empty() {
         return Ok(trials);

@@ -11,7 +11,7 @@ use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{bail, counted};
 
 /// The other questions are folded.
-pub const ASKED_MAX: usize = 3;
+pub const QUESTIONS_SHOWN: usize = 3;
 const FILES_NAMED_MAX: usize = 3;
 const HEAD: &str = "# What `vaultquake assess` should know of this deployment. A line without `#` overrides your other files.
 kind: deployment

@@ -38,7 +38,7 @@ pub fn judge(old: &Variant, new: &Variant) -> Rollout {
             undecided("no drill adds or removes nodes")
         }
         [] if readings.is_empty() && old.plan.drill(Event::Rollout).is_some() => {
-            undecided(old.why_not_run(Event::Rollout).trim_end_matches('.'))
+            undecided(old.reason_not_run(Event::Rollout).trim_end_matches('.'))
         }
         [] => Rollout::Harmless,
         _ if fails_anyway => undecided("a rolling restart fails with the old files too"),

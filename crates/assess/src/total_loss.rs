@@ -57,7 +57,7 @@ impl Loss {
         if self.standing == Standing::OnTrack { Self { text: text.to_owned(), ..self } } else { self }
     }
 
-    fn doubted(self, sentence: &str) -> Self {
+    fn undecided_because(self, sentence: &str) -> Self {
         Self {
             standing: self.standing.max(Standing::Undecided),
             text: format!("{} {sentence}", self.text),
@@ -148,7 +148,10 @@ impl Evidence<'_> {
         if unknown.is_empty() || loss.standing == Standing::AtRisk {
             return Loss { unknown, ..loss };
         }
-        Loss { unknown, ..loss.doubted(&format!("It is not known whether {}.", listed(clauses, "and"))) }
+        Loss {
+            unknown,
+            ..loss.undecided_because(&format!("It is not known whether {}.", listed(clauses, "and")))
+        }
     }
 
     fn all_nodes(&self, of: Lost) -> Loss {
@@ -184,11 +187,11 @@ impl Evidence<'_> {
             let text = format!("{left} Its restore took {}, once the nodes were there.", duration(took_s));
             let loss = Loss { way_back_s: Some(took_s), ..Loss::new(of, Standing::OnTrack, text) };
             if self.variant.deployment.findings.iter().any(|finding| AGAINST_BACKUP.contains(&finding.code)) {
-                loss.doubted("An unconfirmed risk concerns that backup.")
+                loss.undecided_because("An unconfirmed risk concerns that backup.")
             } else if age_ms <= 2.0 * interval.as_ms() {
                 loss
             } else {
-                loss.doubted("The snapshot is too old to show that the backup still runs.")
+                loss.undecided_because("The snapshot is too old to show that the backup still runs.")
             }
         } else {
             Loss::new(of, Standing::Undecided, format!("{left} No restore was measured."))
@@ -249,8 +252,8 @@ impl Evidence<'_> {
                 let shown = " In a drill, the recovery keys opened neither the store nor its snapshot.";
                 Loss { text: loss.text + shown, ..loss }
             }
-            Some(Ok(_)) => loss.doubted("In a drill, this version did unseal without its key."),
-            Some(Err(error)) => loss.doubted(&format!("Its drill did not run: {error}.")),
+            Some(Ok(_)) => loss.undecided_because("In a drill, this version did unseal without its key."),
+            Some(Err(error)) => loss.undecided_because(&format!("Its drill did not run: {error}.")),
             None => loss,
         }
     }

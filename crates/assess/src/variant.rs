@@ -157,7 +157,7 @@ impl Variant {
             && self.confirmed_failures().iter().any(|failed| failed.first_host == drill.first_host)
     }
 
-    pub fn why_not_run(&self, event: Event) -> String {
+    pub fn reason_not_run(&self, event: Event) -> String {
         self.results(event).last_error.unwrap_or_else(|| "it was not started".to_owned())
     }
 
@@ -171,7 +171,7 @@ impl Variant {
             _ => self.readings(*event).is_empty(),
         });
         let without_reading =
-            unread.map(|event| NotRun { event, is_needed: true, reason: self.why_not_run(event) });
+            unread.map(|event| NotRun { event, is_needed: true, reason: self.reason_not_run(event) });
         without_reading.chain(self.plan.not_run.iter().cloned()).collect()
     }
 }

@@ -211,8 +211,8 @@ async fn examine(endpoint: &Endpoint) -> Result<(), Cause> {
         }?;
     }
     let client = Client::new(endpoint).map_err(|error| ConnectProblem::OfTls(error.to_string()))?;
-    let asked = client.call(Method::GET, "sys/seal-status", None);
-    let problem = match tokio::time::timeout(WITHIN, asked).await {
+    let request = client.call(Method::GET, "sys/seal-status", None);
+    let problem = match tokio::time::timeout(WITHIN, request).await {
         Ok(Ok(response)) if response.body["sealed"].is_boolean() => return Ok(()),
         // With TLS 1.3 the server reports this only after the handshake.
         Ok(Err(ClientError::NoAnswer { why: reason, .. })) if reason.contains("CertificateRequired") => {
@@ -229,7 +229,7 @@ async fn examine(endpoint: &Endpoint) -> Result<(), Cause> {
 async fn shake_hands(endpoint: &Endpoint, tls: &TlsMaterial, name: ServerName<'static>) -> Result<(), Cause> {
     let config =
         tls.client_config(TlsVersions::All).map_err(|error| ConnectProblem::OfTls(error.to_string()))?;
-    let asked = name.to_str().into_owned();
+    let server_name = name.to_str().into_owned();
     let tried = async { TlsConnector::from(Arc::new(config)).connect(name, endpoint.connect().await?).await };
     let error = match tokio::time::timeout(WITHIN, tried).await {
         Ok(Ok(_)) => return Ok(()),
@@ -238,9 +238,8 @@ async fn shake_hands(endpoint: &Endpoint, tls: &TlsMaterial, name: ServerName<'s
     };
     let problem = match error.get_ref().and_then(|error| error.downcast_ref::<Error>()) {
         Some(Error::InvalidCertificate(reason)) => {
-            return Err(
-                unusable(reason).map_or_else(|| of_certificate(reason, asked).into(), Cause::Certificate)
-            );
+            return Err(unusable(reason)
+                .map_or_else(|| of_certificate(reason, server_name).into(), Cause::Certificate));
         }
         Some(Error::InvalidMessage(InvalidMessage::InvalidContentType)) => ConnectProblem::SpeaksHttp,
         Some(Error::AlertReceived(AlertDescription::CertificateRequired)) => ConnectProblem::WantsCertificate,
@@ -288,12 +287,12 @@ fn of_certificate(reason: &CertificateError, asked: String) -> ConnectProblem {
 }
 
 async fn speaks_http(address: SocketAddr) -> bool {
-    let asked = async {
+    let request = async {
         let endpoint = Endpoint::new(&format!("http://{address}"), None).ok()?;
         Client::new(&endpoint).ok()?.call(Method::GET, "sys/seal-status", None).await.ok()
     };
     // A server that expects TLS responds too, with an error message.
-    matches!(tokio::time::timeout(WITHIN, asked).await, Ok(Some(response)) if response.body.is_object())
+    matches!(tokio::time::timeout(WITHIN, request).await, Ok(Some(response)) if response.body.is_object())
 }
 
 /// True for every server that shows a certificate, whether it is valid or not.

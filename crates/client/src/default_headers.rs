@@ -139,8 +139,8 @@ mod tests {
         let carried = Arc::new(DefaultHeaders::new(Some("team-a"), [("x-team", "a")]).unwrap());
         let endpoint = Endpoint::new(&url, None).unwrap().carrying(carried);
         Client::new(&endpoint).unwrap().get("secret/data/x").await.unwrap();
-        let asked = request("GET", "secret/data/x", None, Bytes::new());
-        LoadClient::new(&endpoint).unwrap().send(asked, Duration::from_secs(5)).await.unwrap();
+        let read = request("GET", "secret/data/x", None, Bytes::new());
+        LoadClient::new(&endpoint).unwrap().send(read, Duration::from_secs(5)).await.unwrap();
         for heard in heard.join().unwrap() {
             assert!(heard.contains("x-team: a") && heard.contains("x-vault-namespace: team-a"), "{heard}");
         }
@@ -156,8 +156,8 @@ mod tests {
             [("n1", true), ("127.0.0.1", true), ("vault.example.com", false), ("10.0.0.1", false)]
         {
             let endpoint = node.endpoint.clone().known_as(name).unwrap();
-            let asked = request("GET", "sys/health", None, Bytes::new());
-            let sent = LoadClient::new(&endpoint).unwrap().send(asked, Duration::from_secs(5)).await;
+            let health_check = request("GET", "sys/health", None, Bytes::new());
+            let sent = LoadClient::new(&endpoint).unwrap().send(health_check, Duration::from_secs(5)).await;
             assert_eq!(sent.is_ok(), fits, "{name}");
             assert_eq!(Client::new(&endpoint).unwrap().get("sys/health").await.is_ok(), fits, "{name}");
         }

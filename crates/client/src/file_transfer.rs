@@ -59,8 +59,8 @@ impl Client {
             let headers = response.headers().clone();
             let bytes = response.bytes().await.map_err(no_answer)?;
             let body = serde_json::from_slice(&bytes).unwrap_or_default();
-            let answer = Response { status, headers, body };
-            return Err(ClientError::Refused { what, status, errors: answer.errors() });
+            let refusal = Response { status, headers, body };
+            return Err(ClientError::Refused { what, status, errors: refusal.errors() });
         }
         let mut written = 0;
         while let Some(piece) = response.chunk().await.map_err(no_answer)? {

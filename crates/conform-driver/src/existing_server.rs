@@ -26,13 +26,13 @@ pub async fn connect(
     if let Some(reason) = explain_unreachable(&endpoint, "the server", &connection.tls.ca_name).await {
         return Err(CommandError::setup(reason));
     }
-    let asked = Client::new(&endpoint).map_err(CommandError::setup)?;
-    asked.with_token(&token).get("auth/token/lookup-self").await.map_err(|error| {
+    let client = Client::new(&endpoint).map_err(CommandError::setup)?;
+    client.with_token(&token).get("auth/token/lookup-self").await.map_err(|error| {
         CommandError::setup(format!("the token in {} is not accepted: {error}", shown(token_file)))
     })?;
-    let health = asked.call(reqwest::Method::GET, "sys/health", None).await.map_err(CommandError::setup)?;
+    let health = client.call(reqwest::Method::GET, "sys/health", None).await.map_err(CommandError::setup)?;
     let endpoint = if health.body["standby"] == true {
-        active_behind(&asked, addr, &connection, progress).await?
+        active_behind(&client, addr, &connection, progress).await?
     } else {
         endpoint
     };

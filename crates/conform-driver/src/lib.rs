@@ -146,9 +146,9 @@ impl Request<'_> {
     ) -> Result<Option<(ServerConformance, Vec<Proof>)>, CommandError> {
         let Some(subject) = self.subject(column, folder, part, stop).await? else { return Ok(None) };
         let subject = Arc::new(subject);
-        let asked = until_stopped(stop, self.run_cases(&subject, part)).await;
+        let outcome = until_stopped(stop, self.run_cases(&subject, part)).await;
         subject.tear_down().await.map_err(CommandError::setup)?;
-        Ok(asked)
+        Ok(outcome)
     }
 
     /// The server under test, or the service under test with the cluster behind it, if that is known.

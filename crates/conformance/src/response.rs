@@ -1,6 +1,6 @@
 //! The responses that cases check, and the expectations with which they check them.
 
-use crate::response_mutation::{AnswerId, CheckedPart, Received, Recorder, text_of};
+use crate::response_mutation::{CheckedPart, Received, Recorder, ResponseId, text_of};
 use crate::{CaseError, Checked};
 use serde_json::Value;
 use std::sync::Arc;
@@ -11,7 +11,7 @@ use std::sync::Arc;
 /// Places in it are JSON pointers: `/data/metadata/version`.
 #[derive(Clone, Debug)]
 pub struct Response {
-    id: AnswerId,
+    id: ResponseId,
     received: Received,
     recorder: Arc<Recorder>,
 }

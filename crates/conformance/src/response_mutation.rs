@@ -17,16 +17,16 @@ pub struct Received {
 
 /// Identifies a response by its request, and by its number among the responses to the same request.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
-pub struct AnswerId {
+pub struct ResponseId {
     /// Method and path, without the parts that differ in each run.
     pub request: String,
     pub number: usize,
 }
 
-impl AnswerId {
+impl ResponseId {
     /// Whether an edit of this response also applies to `response`: it does for the response itself and for
     /// later ones to the same request.
-    fn reaches(&self, response: &AnswerId) -> bool {
+    fn reaches(&self, response: &ResponseId) -> bool {
         self.request == response.request && self.number <= response.number
     }
 }
@@ -59,7 +59,7 @@ pub enum Change {
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Edit {
-    pub answer: AnswerId,
+    pub answer: ResponseId,
     pub look: CheckedPart,
     pub change: Change,
 }
@@ -86,7 +86,7 @@ pub struct Recorder {
 #[derive(Debug, Default)]
 struct MutationState {
     numbers: HashMap<String, usize>,
-    looks: BTreeSet<(AnswerId, CheckedPart)>,
+    looks: BTreeSet<(ResponseId, CheckedPart)>,
     applied: bool,
     noticed: bool,
 }
@@ -98,11 +98,11 @@ impl Recorder {
 
     /// Numbers a response, and edits it if this run calls for it. Later responses to the same request are
     /// edited too, so that a retry does not see the original.
-    pub fn receive(&self, request: String, received: &mut Received) -> AnswerId {
+    pub fn receive(&self, request: String, received: &mut Received) -> ResponseId {
         let mut state = self.state.lock().unwrap();
         let number = state.numbers.entry(request.clone()).or_insert(0);
         *number += 1;
-        let id = AnswerId { request, number: *number };
+        let id = ResponseId { request, number: *number };
         if let Some(edit) = &self.edit
             && edit.answer.reaches(&id)
         {
@@ -113,7 +113,7 @@ impl Recorder {
     }
 
     /// Records an expectation and whether it was met.
-    pub fn looked(&self, response: &AnswerId, look: CheckedPart, found: bool) {
+    pub fn looked(&self, response: &ResponseId, look: CheckedPart, found: bool) {
         let mut state = self.state.lock().unwrap();
         if !found && self.edit.as_ref().is_some_and(|edit| edit.look == look && edit.answer.reaches(response))
         {
@@ -140,7 +140,7 @@ impl Recorder {
         self.state.lock().unwrap().applied
     }
 
-    pub fn looks(&self) -> Vec<(AnswerId, CheckedPart)> {
+    pub fn looks(&self) -> Vec<(ResponseId, CheckedPart)> {
         self.state.lock().unwrap().looks.iter().cloned().collect()
     }
 }
@@ -277,10 +277,10 @@ mod tests {
 
     #[test]
     fn an_answer_before_the_edited_one_does_not_count() {
-        let second = AnswerId { request: "GET x".into(), number: 2 };
+        let second = ResponseId { request: "GET x".into(), number: 2 };
         let edit = Edit { answer: second.clone(), look: CheckedPart::Status, change: Change::Flip };
         let recorder = Recorder::editing(edit);
-        recorder.looked(&AnswerId { number: 1, ..second.clone() }, CheckedPart::Status, false);
+        recorder.looked(&ResponseId { number: 1, ..second.clone() }, CheckedPart::Status, false);
         assert!(!recorder.noticed());
         recorder.looked(&second, CheckedPart::Status, false);
         assert!(recorder.noticed());
@@ -289,7 +289,7 @@ mod tests {
     #[test]
     fn a_retry_gets_the_edited_answer_again() {
         let edit = Edit {
-            answer: AnswerId { request: "GET x".into(), number: 2 },
+            answer: ResponseId { request: "GET x".into(), number: 2 },
             look: CheckedPart::Status,
             change: Change::Flip,
         };
@@ -302,7 +302,7 @@ mod tests {
         }
         assert_eq!(statuses, [200, 500, 500]);
         // An expectation that failed before the edited response arrived does not count.
-        let id = |number| AnswerId { request: "GET x".into(), number };
+        let id = |number| ResponseId { request: "GET x".into(), number };
         recorder.looked(&id(1), CheckedPart::Status, false);
         assert!(!recorder.noticed());
         recorder.looked(&id(2), CheckedPart::Status, false);

@@ -95,7 +95,7 @@ impl ServiceUnderTest {
                     .to_owned());
             }
         };
-        let status = service.wait_until_it_answers().await?;
+        let status = service.wait_until_it_responds().await?;
         let text = |name: &str, or: &str| status[name].as_str().unwrap_or(or).to_owned();
         service.server = Server { product: text("service", UNNAMED), version: text("version", "unknown") };
         Ok(service)
@@ -194,7 +194,7 @@ impl ServiceUnderTest {
         &self.url
     }
 
-    async fn wait_until_it_answers(&mut self) -> Result<Value> {
+    async fn wait_until_it_responds(&mut self) -> Result<Value> {
         let began = Instant::now();
         loop {
             let reason = match self.ask(Method::GET, "/status", None).await {

@@ -171,7 +171,7 @@ impl Case {
             let orders = [Order::AsWritten, Order::Swapped];
             let is_ordinary = attempt(Order::AsWritten).is_some();
             let raced =
-                (0..RACE_ATTEMPTS).take_while(|_| !is_ordinary).find_map(|_| attempt(Order::Together));
+                if is_ordinary { None } else { (0..RACE_ATTEMPTS).find_map(|_| attempt(Order::Together)) };
             let happens_in_an_order =
                 raced.is_some() && orders.repeat(3).into_iter().any(|order| attempt(order).is_some());
             if happens_in_an_order { None } else { raced }

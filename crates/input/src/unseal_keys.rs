@@ -57,7 +57,7 @@ fn any_keys_of(text: &str) -> Result<Vec<String>, LineError> {
 }
 
 fn keys_of(text: &str) -> Result<Vec<String>, LineError> {
-    let found = if is_structured(text) { from_answer(text)? } else { from_lines(text)? };
+    let found = if is_structured(text) { from_init_output(text)? } else { from_lines(text)? };
     let mut keys: Vec<String> = Vec::new();
     for key in found.into_iter().map(|bytes| STANDARD.encode(bytes)) {
         // The same key in hexadecimal digits and in base64 counts once.
@@ -78,7 +78,7 @@ fn is_structured(text: &str) -> bool {
     lines.clone().next().is_some_and(|line| line.starts_with(['{', '['])) || lines.any(names)
 }
 
-fn from_answer(text: &str) -> Result<Vec<Vec<u8>>, LineError> {
+fn from_init_output(text: &str) -> Result<Vec<Vec<u8>>, LineError> {
     // JSON first, because YAML does not allow all the white space that may indent JSON.
     let parsed = serde_json::from_str::<Value>(text).or_else(|_| serde_saphyr::from_str(text));
     let value = parsed.map_err(|error: serde_saphyr::Error| {

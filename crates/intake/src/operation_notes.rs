@@ -132,5 +132,5 @@ pub(crate) struct Supervision {
 }
 
 pub(crate) fn read_unless<T>(uncertainty: Uncertainty, value: T, location: &SourceLocation) -> Fact<T> {
-    uncertainty.into_iter().fold(Fact::Read(value, location.clone()), Fact::doubted)
+    uncertainty.into_iter().fold(Fact::Read(value, location.clone()), Fact::made_uncertain)
 }

@@ -64,12 +64,12 @@ pub(crate) fn route_of_labels(labels: &[Located<String>]) -> Fact<Route> {
     let unchecked = Fact::Read(Route::Balanced { name: "Traefik".into(), check: None }, location.clone());
     match options.services().into_iter().collect::<Vec<_>>()[..] {
         [] if options.0.iter().any(|(key, _)| key.starts_with("backend") || key.ends_with(".service")) => {
-            unchecked.doubted("its service is defined in a way that is not read")
+            unchecked.made_uncertain("its service is defined in a way that is not read")
         }
         [] => unchecked,
         [service] => options.route(service).into(),
         [service, ..] => {
-            Fact::from(options.route(service)).doubted("the server is in several services of Traefik")
+            Fact::from(options.route(service)).made_uncertain("the server is in several services of Traefik")
         }
     }
 }

@@ -19,7 +19,7 @@ use vaultquake_model::error::Result;
 use vaultquake_run::cleanup::clean_runs_on_cluster;
 use vaultquake_scenario::attach_file_from_text;
 
-const ANSWERS_WITHIN: Duration = Duration::from_secs(120);
+const RESPONDS_WITHIN: Duration = Duration::from_secs(120);
 const UNSEALED_WITHIN: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 
@@ -78,7 +78,7 @@ async fn open_and_clean(
     for node in vaultquake_cluster::backend::attach::nodes_of(&file)? {
         let client = Client::new(&node.endpoint)?;
         let what = format!("{} answers", node.id);
-        let status = wait_until(&what, ANSWERS_WITHIN, POLL_INTERVAL, || async {
+        let status = wait_until(&what, RESPONDS_WITHIN, POLL_INTERVAL, || async {
             client.get("sys/seal-status").await.map_err(|error| error.to_string())
         });
         let status = match status.await {

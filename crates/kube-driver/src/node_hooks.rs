@@ -8,7 +8,7 @@ use tokio::process::Command;
 use vaultquake_driver::options::KubeHookOptions;
 use vaultquake_kubernetes::api::{KubeApi, KubeError};
 use vaultquake_kubernetes::hook::{node_under, permit};
-use vaultquake_kubernetes::runner::{ANSWERS, ASKS, HOME};
+use vaultquake_kubernetes::runner::{HOME, REQUESTS_FOLDER, RESPONSES_FOLDER};
 use vaultquake_model::bail;
 use vaultquake_model::error::{Error, Result};
 
@@ -76,10 +76,10 @@ pub async fn host_hook(
 async fn request_hook(hook: &str, node: &str) -> Result<()> {
     let home = Path::new(HOME);
     let id = std::process::id().to_string();
-    let asked: PathBuf = home.join(ASKS).join(&id);
-    let response: PathBuf = home.join(ANSWERS).join(&id);
-    std::fs::create_dir_all(home.join(ASKS))?;
-    std::fs::write(&asked, format!("{hook} {node}"))?;
+    let request: PathBuf = home.join(REQUESTS_FOLDER).join(&id);
+    let response: PathBuf = home.join(RESPONSES_FOLDER).join(&id);
+    std::fs::create_dir_all(home.join(REQUESTS_FOLDER))?;
+    std::fs::write(&request, format!("{hook} {node}"))?;
     let began = Instant::now();
     while began.elapsed() < done_within(hook) + Duration::from_secs(3) {
         if let Ok(error) = std::fs::read_to_string(&response) {
@@ -88,6 +88,6 @@ async fn request_hook(hook: &str, node: &str) -> Result<()> {
         }
         tokio::time::sleep(POLL_INTERVAL).await;
     }
-    let _ = std::fs::remove_file(&asked);
+    let _ = std::fs::remove_file(&request);
     Err("nobody outside the pod has answered".into())
 }

@@ -33,7 +33,7 @@ const NEWS_EVERY: Duration = Duration::from_secs(1);
 const SILENT_FOR: Duration = Duration::from_secs(30);
 /// A connection to the API may break. Then the run goes on without being watched.
 const GIVEN_UP_AFTER: Duration = Duration::from_secs(300);
-const ASKED_WITHIN: Duration = Duration::from_secs(10);
+const SEAL_STATUS_WITHIN: Duration = Duration::from_secs(10);
 
 pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
     let options = &args.kube;
@@ -134,9 +134,11 @@ async fn allowed(
     let command = format!("{program} status -tls-skip-verify -format=json");
     let mut id = "ID".to_owned();
     for pod in layout.pod_names() {
-        let asked =
-            api.run_in(&pod, layout.container_name(), &["sh", "-c", &command], None, ASKED_WITHIN).await;
-        let status = asked.ok().and_then(|ran| serde_json::from_slice::<serde_json::Value>(&ran.stdout).ok());
+        let outcome = api
+            .run_in(&pod, layout.container_name(), &["sh", "-c", &command], None, SEAL_STATUS_WITHIN)
+            .await;
+        let status =
+            outcome.ok().and_then(|ran| serde_json::from_slice::<serde_json::Value>(&ran.stdout).ok());
         if let Some(known) =
             status.as_ref().and_then(|status| status["cluster_id"].as_str()).filter(|id| !id.is_empty())
         {

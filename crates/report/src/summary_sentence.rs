@@ -169,16 +169,16 @@ fn service(result: &RunResult) -> String {
     let mut phrases = vec![];
     let mut any_failed = false;
     for (noun, operations) in KINDS {
-        let asked = |operation: &str| operations.contains(&labels::workload_of(operation));
-        if !result.load.iter().any(|row| asked(&row.operation) && row.sent > 0) {
+        let is_wanted = |operation: &str| operations.contains(&labels::workload_of(operation));
+        if !result.load.iter().any(|row| is_wanted(&row.operation) && row.sent > 0) {
             continue;
         }
         let worst = outages
             .iter()
-            .filter(|outage| asked(&outage.operation))
+            .filter(|outage| is_wanted(&outage.operation))
             .max_by(|a, b| length_ms(a).total_cmp(&length_ms(b)));
         let failed_of_attempted = |phase: &str| {
-            let rows = result.load.iter().filter(|row| asked(&row.operation) && row.phase == phase);
+            let rows = result.load.iter().filter(|row| is_wanted(&row.operation) && row.phase == phase);
             rows.fold((0, 0), |(failed, attempted), row| {
                 let refused = row.failed.saturating_sub(row.conflicts);
                 (failed + refused + row.unknown, attempted + row.ok + row.failed + row.unknown)
@@ -187,7 +187,7 @@ fn service(result: &RunResult) -> String {
         let (failed, attempted) = failed_of_attempted("all");
         // In the warm-up, standbys still learn of the mounts that the setup has made.
         let (failed_early, attempted_early) = failed_of_attempted(Phase::WarmUp.name());
-        let aimed = result.client_failures.aimed_at_dead_nodes.iter().filter(|it| asked(&it.operation));
+        let aimed = result.client_failures.aimed_at_dead_nodes.iter().filter(|it| is_wanted(&it.operation));
         let aimed: u64 = aimed.map(|it| it.count).sum();
         let failed = failed.saturating_sub(aimed + failed_early);
         let attempted = attempted.saturating_sub(aimed + attempted_early);
@@ -195,7 +195,7 @@ fn service(result: &RunResult) -> String {
         phrases.push(match worst {
             Some(outage) => {
                 let gap_ms = length_ms(outage);
-                let routes = by_route(result, outage, asked);
+                let routes = by_route(result, outage, is_wanted);
                 let shown_ms = write_recovery_ms(result, outage)
                     .filter(|ms| {
                         noun == "writes" && (routes.is_empty() || (ms - gap_ms).abs() <= SAME_FIGURE_MS)

@@ -222,10 +222,10 @@ impl Outline<'_> {
         } else {
             None
         };
-        let shown = if self.is_verbose { questions.len() } else { questions::ASKED_MAX };
-        let asked =
+        let shown = if self.is_verbose { questions.len() } else { questions::QUESTIONS_SHOWN };
+        let content =
             group![list(questions.iter().take(shown)), more(questions.len(), shown, "with -v"), way_out];
-        if questions.is_empty() { None } else { Some(Main.titled("Open questions", asked)) }
+        if questions.is_empty() { None } else { Some(Main.titled("Open questions", content)) }
     }
 
     fn promises(&self) -> Vec<String> {

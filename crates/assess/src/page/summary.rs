@@ -3,7 +3,7 @@
 
 use crate::assessment::{Assessment, EventCost, Outcome, Risk, Standing, Statement, Topic, TriedFix};
 use crate::events::describe;
-use crate::questions::ASKED_MAX;
+use crate::questions::QUESTIONS_SHOWN;
 use crate::words::{duration, listed};
 use std::path::Path;
 use vaultquake_intake::{Harm, SourceLocation, open_questions};
@@ -234,5 +234,8 @@ pub fn undecided(assessment: &Assessment, format: Format) -> Block {
     };
     let shown =
         if format == Format::Terminal { UNCERTAINTIES_SHOWN_IN_TERMINAL } else { uncertainties.len() };
-    group![section("Undecided", &uncertainties, shown), section("Open questions", &questions, ASKED_MAX)]
+    group![
+        section("Undecided", &uncertainties, shown),
+        section("Open questions", &questions, QUESTIONS_SHOWN)
+    ]
 }

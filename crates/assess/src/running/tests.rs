@@ -37,14 +37,14 @@ fn check(variant: &Variant, earlier: &[&Record], standing: Standing, expected: &
 #[test]
 fn what_was_refused_not_measured_or_read_long_ago_is_undecided() {
     check(&running(record("", "")), &[], Standing::OnTrack, "");
-    for doubtful in [
+    for uncertain in [
         record("unknown: []", "unknown: [{ path: sys/host-info, why: it was refused, can_be_known: true }]"),
         record("leases: 100", "leases: 9000"),
         record("leases: 100", "leases: null"),
         record("seal: awskms", "seal: gcpckms"),
         Record { collected_at: Timestamp::UNIX_EPOCH, ..record("", "") },
     ] {
-        check(&running(doubtful), &[], Standing::Undecided, "");
+        check(&running(uncertain), &[], Standing::Undecided, "");
     }
 }
 

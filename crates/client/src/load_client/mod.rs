@@ -429,8 +429,8 @@ mod tests {
         let kept = LoadClient::new(&server.endpoint).unwrap();
         let fresh = kept.without_keep_alive();
         let ask = async |client: &LoadClient| {
-            let asked = request("GET", "sys/health", None, Bytes::new());
-            client.send(asked, Duration::from_secs(5)).await.map(|response| response.status)
+            let health_check = request("GET", "sys/health", None, Bytes::new());
+            client.send(health_check, Duration::from_secs(5)).await.map(|response| response.status)
         };
         for _ in 0..2 {
             assert_eq!((ask(&kept).await, ask(&fresh).await), (Ok(200), Ok(200)));
@@ -490,8 +490,8 @@ mod tests {
 
     #[tokio::test]
     async fn the_load_gets_the_headers_of_the_secrets_manager() {
-        const ANSWER: &str = "HTTP/1.1 200 OK\r\nX-Vault-Index: 7\r\nContent-Length: 2\r\n\r\n{}";
-        let (client, _answered) = answering(&[(ANSWER, true)]).await;
+        const RESPONSE: &str = "HTTP/1.1 200 OK\r\nX-Vault-Index: 7\r\nContent-Length: 2\r\n\r\n{}";
+        let (client, _answered) = answering(&[(RESPONSE, true)]).await;
         let response = client.post("secret/a", None, "{}", Duration::from_secs(5)).await.unwrap();
         assert_eq!(response.headers["x-vault-index"], "7");
         assert_eq!(response.body, "{}");
@@ -499,8 +499,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_request_whose_time_is_up_is_not_sent() {
-        const ANSWER: (&str, bool) = ("HTTP/1.1 204 No Content\r\n\r\n", true);
-        let (client, _answered) = answering(&[ANSWER, ANSWER]).await;
+        const RESPONSE: (&str, bool) = ("HTTP/1.1 204 No Content\r\n\r\n", true);
+        let (client, _answered) = answering(&[RESPONSE, RESPONSE]).await;
         client.get("sys/health", None, Duration::from_secs(5)).await.unwrap();
         assert_eq!(client.get("sys/health", None, Duration::ZERO).await.err(), Some(Failure::ConnectTimeout));
         assert!(client.take_idle().is_some());

@@ -164,7 +164,7 @@ mod tests {
     use rand::{RngExt, SeedableRng};
 
     /// Self-delimiting responses: with their status, their body, and whether the connection stays.
-    const ANSWERS: [(&str, u16, &str, bool); 7] = [
+    const RESPONSES: [(&str, u16, &str, bool); 7] = [
         ("HTTP/1.1 200 OK\r\nContent-Length: 5\r\nX-A: b\r\n\r\nhello", 200, "hello", true),
         ("HTTP/1.1 200 OK\r\ncontent-length: 1\r\ncontent-length: 1\r\n\r\nx", 200, "x", true),
         ("HTTP/1.1 204 No Content\r\n\r\n", 204, "", true),
@@ -195,7 +195,7 @@ mod tests {
 
     #[test]
     fn an_answer_is_the_same_in_any_pieces_and_no_part_of_it_is_an_answer() {
-        for (text, status, body, keeps) in ANSWERS {
+        for (text, status, body, keeps) in RESPONSES {
             for size in 1..=text.len() {
                 assert_eq!(read(text.as_bytes(), size), Ok((status, body.into(), keeps)), "{text}");
                 assert_eq!(read(&text.as_bytes()[..size - 1], 7), Err(ParseError), "{text}");
@@ -228,7 +228,7 @@ mod tests {
     #[test]
     fn damaged_answers_read_the_same_in_any_pieces() {
         let mut rng = ChaCha12Rng::seed_from_u64(1);
-        for (text, ..) in ANSWERS.iter().cycle().take(20_000) {
+        for (text, ..) in RESPONSES.iter().cycle().take(20_000) {
             let mut text = text.as_bytes().to_vec();
             for _ in 0..rng.random_range(1..4) {
                 let at = rng.random_range(0..text.len());

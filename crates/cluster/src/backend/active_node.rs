@@ -11,8 +11,8 @@ pub async fn active_node(nodes: &[Node], within: Duration) -> Result<&Node, Clie
     wait_until("a node is active", within, EVERY, || async {
         for node in nodes {
             let Ok(client) = Client::new(&node.endpoint) else { continue };
-            let asked = tokio::time::timeout(Duration::from_secs(1), client.get("sys/leader")).await;
-            if let Ok(Ok(response)) = asked
+            let outcome = tokio::time::timeout(Duration::from_secs(1), client.get("sys/leader")).await;
+            if let Ok(Ok(response)) = outcome
                 && vaultquake_model::is_active(&response.body)
             {
                 return Ok(node);

@@ -133,8 +133,8 @@ pub async fn make_operator(root: &Client) -> Result<String, BootstrapError> {
     let rules = "path \"*\" {\n  capabilities = [\"create\", \"read\", \"update\", \"patch\", \"delete\", \
                  \"list\", \"sudo\"]\n}\n";
     put_policy(root, OPERATOR, rules).await?;
-    let asked = json!({ "policies": [OPERATOR], "period": "24h", "display_name": OPERATOR });
-    let made = root.post("auth/token/create-orphan", asked).await?;
+    let body = json!({ "policies": [OPERATOR], "period": "24h", "display_name": OPERATOR });
+    let made = root.post("auth/token/create-orphan", body).await?;
     let token = made.body["auth"]["client_token"].as_str().map(str::to_owned);
     token.ok_or_else(|| {
         BootstrapError::Unexpected(

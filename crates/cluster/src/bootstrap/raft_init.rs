@@ -413,7 +413,7 @@ pub async fn join_as(
     let Leader { address, ca_text, access, operator } = leader;
     let client = Client::new(&node.endpoint)?;
     tracing::info!("joining {} to the cluster", node.id);
-    let asked = Instant::now();
+    let requested_at = Instant::now();
     let mut body = json!({ "leader_api_addr": address });
     if let Some(text) = ca_text {
         body["leader_ca_cert"] = text.into();
@@ -441,5 +441,5 @@ pub async fn join_as(
         }
     })
     .await?;
-    Ok((node.id.clone(), asked, Instant::now()))
+    Ok((node.id.clone(), requested_at, Instant::now()))
 }

@@ -53,7 +53,7 @@ impl Interfaces {
     }
 
     fn request(&self, kind: u16, parts: &[Vec<u8>]) -> io::Result<()> {
-        self.0.ask(&Messages::default().add_body(kind, REQUEST | ACK | CREATE, &parts.concat()))
+        self.0.request(&Messages::default().add_body(kind, REQUEST | ACK | CREATE, &parts.concat()))
     }
 }
 

@@ -60,7 +60,7 @@ impl Connection {
     pub async fn open(ingress: &dyn AgentLauncher) -> Result<(Self, Abilities)> {
         let Pipe { input, output, keep } = ingress.open().await?;
         let mut open = Open { input, lines: output.lines(), asked: 0, _keep: keep };
-        match open.answer(0).await? {
+        match open.response(0).await? {
             Response::Ready { probe_port, holds } => Ok((
                 Self { open: Mutex::new(Some(open)), lost: AtomicBool::new(false) },
                 Abilities { probe_port, holds },
@@ -70,19 +70,19 @@ impl Connection {
     }
 
     /// Sends one request and returns its response. A request may be given up without harm to the connection.
-    pub async fn ask(&self, request: Request) -> Result<Response> {
+    pub async fn request(&self, request: Request) -> Result<Response> {
         let mut open = self.open.lock().await;
         let Some(open) = open.as_mut() else { return Err("the link agent was ended".into()) };
         open.asked += 1;
         let number = open.asked;
-        let asked = serde_json::to_vec(&RequestMessage { number, request })?;
-        let line = [asked, b"\n".to_vec()].concat();
+        let message = serde_json::to_vec(&RequestMessage { number, request })?;
+        let line = [message, b"\n".to_vec()].concat();
         let written = tokio::time::timeout(WITHIN, async {
             open.input.write_all(&line).await?;
             open.input.flush().await
         });
         let response = match written.await {
-            Ok(Ok(())) => open.answer(number).await,
+            Ok(Ok(())) => open.response(number).await,
             Ok(Err(error)) => Err(AgentError::Lost(format!("the link agent has ended: {error}"))),
             Err(_) => Err(AgentError::Lost("the link agent does not read its requests".to_owned())),
         };
@@ -109,7 +109,7 @@ impl Connection {
 
 impl Open {
     /// Waits for the response with this number. Older responses belong to requests that were given up.
-    async fn answer(&mut self, number: u64) -> Result<Response, AgentError> {
+    async fn response(&mut self, number: u64) -> Result<Response, AgentError> {
         let wait = async {
             loop {
                 let line = match self.lines.next_line().await {

@@ -148,14 +148,15 @@ impl Controller {
             self.addresses.get(to).ok_or_else(|| wrong(to)("it is not a node of this cluster".into()))?;
         let to_address = SocketAddr::new(*address, receiver.abilities.probe_port);
         let probe = self.probes.fetch_add(1, Ordering::Relaxed);
-        receiver.connection.ask(Request::ProbeListen { probe }).await.map_err(wrong(to))?;
+        receiver.connection.request(Request::ProbeListen { probe }).await.map_err(wrong(to))?;
         let send =
             Request::ProbeSend { probe, to: to_address, packets: PROBE_PACKETS, every_ms: PROBE_EVERY_MS };
-        sender.connection.ask(send).await.map_err(wrong(from))?;
+        sender.connection.request(send).await.map_err(wrong(from))?;
         let sending = Duration::from_millis(u64::from(PROBE_PACKETS) * PROBE_EVERY_MS);
         let until = Instant::now() + sending + link.delay.0 + link.spread.0 + PROBE_GRACE;
         loop {
-            let response = receiver.connection.ask(Request::ProbeSeen { probe }).await.map_err(wrong(to))?;
+            let response =
+                receiver.connection.request(Request::ProbeSeen { probe }).await.map_err(wrong(to))?;
             let Response::Seen { packets } = response else { return Err(wrong(to)(unexpected(&response))) };
             if packets.len() >= PROBE_PACKETS as usize || Instant::now() >= until {
                 return Ok(seen(&packets));
@@ -168,7 +169,7 @@ impl Controller {
     pub async fn show(&self, node: &NodeId) -> Result<String, NetnsError> {
         let agent = self.state.lock().await.agents.get(node).cloned();
         let agent = agent.ok_or_else(|| wrong(node)("it has no link agent".into()))?;
-        match agent.connection.ask(Request::Show).await.map_err(wrong(node))? {
+        match agent.connection.request(Request::Show).await.map_err(wrong(node))? {
             Response::Table(text) => Ok(text),
             other => Err(wrong(node)(unexpected(&other))),
         }
@@ -205,7 +206,7 @@ impl Controller {
 
     async fn tell(&self, node: &NodeId, agent: &Agent, map: &LinkMap) -> Result<(u64, usize), NetnsError> {
         let part = Part::for_node(map, node, &self.addresses);
-        match agent.connection.ask(Request::Set(part)).await.map_err(wrong(node))? {
+        match agent.connection.request(Request::Set(part)).await.map_err(wrong(node))? {
             Response::Set { at_ns, rules } => Ok((at_ns, rules)),
             other => Err(wrong(node)(unexpected(&other))),
         }

@@ -37,10 +37,10 @@ impl DelayQueue {
         let Directions { incoming, outgoing } = &part.clients;
         let peers = part.peers.iter().map(|peer| (Direction::From(peer.address), &peer.ways.incoming));
         let clients = [(Direction::FromClients, incoming), (Direction::ToClients, outgoing)];
-        let asked: BTreeMap<Direction, &Impairment> =
+        let requested: BTreeMap<Direction, &Impairment> =
             peers.chain(clients).filter(|(_, impairment)| !impairment.is_none()).collect();
-        self.shapes.retain(|way, _| asked.contains_key(way));
-        for (way, impairment) in asked {
+        self.shapes.retain(|way, _| requested.contains_key(way));
+        for (way, impairment) in requested {
             let shape = self.shapes.entry(way).or_insert_with(|| Shape::new(impairment.clone()));
             shape.change(impairment.clone());
         }

@@ -115,7 +115,7 @@ impl Socket {
 
     /// Sends messages, of which exactly one requests a response, and waits for that response. Netlink
     /// responds at once.
-    pub fn ask(&self, messages: &Messages) -> io::Result<()> {
+    pub fn request(&self, messages: &Messages) -> io::Result<()> {
         self.send(messages)?;
         let mut buffer = vec![0; 8192];
         loop {

@@ -47,7 +47,7 @@ impl Queue {
         let socket = Socket::open()?;
         socket.enlarge(SOCKET_BYTES);
         let configure = |attribute: Vec<u8>| {
-            socket.ask(&Messages::default().add(CONFIG, REQUEST | ACK, 0, QUEUE, &attribute))
+            socket.request(&Messages::default().add(CONFIG, REQUEST | ACK, 0, QUEUE, &attribute))
         };
         const BIND: u8 = 1;
         const COPY_PACKET: u8 = 2;

@@ -45,5 +45,5 @@ fn fill_by_target() -> io::Result<()> {
         .add(BATCH_BEGIN, REQUEST, 0, NF_TABLES, &[])
         .add(NEW_RULE, REQUEST | ACK | CREATE | APPEND, INET, 0, &rule)
         .add(BATCH_END, REQUEST, 0, NF_TABLES, &[]);
-    Socket::open()?.ask(&messages)
+    Socket::open()?.request(&messages)
 }

@@ -21,7 +21,7 @@ use vaultquake_model::error::Result;
 const PROGRAM: &str = "moto_server";
 /// Its place in the cache, beside the client programs that users install there.
 const IN_CACHE: &str = "clients/bin/moto_server";
-const ANSWERS_WITHIN: Duration = Duration::from_secs(60);
+const READY_WITHIN: Duration = Duration::from_secs(60);
 const POLL_EVERY: Duration = Duration::from_millis(50);
 const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
 /// The program reads from this header which service is meant. It does not check the signature.
@@ -108,7 +108,7 @@ impl AwsKms {
                     let id = made["KeyMetadata"]["KeyId"].as_str();
                     return id.map(str::to_owned).ok_or_else(|| failed("its response contains no key"));
                 }
-                Err(error) if began.elapsed() >= ANSWERS_WITHIN => return Err(error),
+                Err(error) if began.elapsed() >= READY_WITHIN => return Err(error),
                 Err(_) => {}
             }
             if let Some(status) = self.process.ended() {

@@ -249,14 +249,14 @@ impl Prometheus {
         let mut responded = None;
         let mut discovered = None;
         loop {
-            let asked = self.targets().await;
+            let response = self.targets().await;
             if let Some(status) = self.process.ended() {
                 let reason = first_error(&self.folder.join("log"));
                 return Err(failed("start it")(format!("{}: {reason}", describe(status))));
             }
             let is_late = began.elapsed() >= READY_WITHIN;
-            if asked.is_ok() || is_late {
-                let mut targets = asked?;
+            if response.is_ok() || is_late {
+                let mut targets = response?;
                 for target in &mut targets {
                     let key = (target.job.clone(), target.url.clone());
                     if target.is_up {

@@ -42,7 +42,7 @@ const REACTS_WITHIN: Duration = Duration::from_secs(5);
 const SILENT_AFTER: Duration = Duration::from_millis(1_000);
 /// Twice the longest delay in both directions, because opening a connection also takes a round trip, and some
 /// reserve.
-const SLOW_ANSWER_WITHIN: Duration = Duration::from_secs(60);
+const SLOW_RESPONSE_WITHIN: Duration = Duration::from_secs(60);
 
 impl SealKms {
     /// Starts another server with this binary below `folder`, with one key in it. Only we can reach it before
@@ -272,12 +272,12 @@ impl SealKms {
 
     /// Delays everything, in both directions.
     pub async fn slow(&self, delay: Span) -> Done<(Instant, String)> {
-        let before = self.use_key(SLOW_ANSWER_WITHIN).await.map_err(failed)?;
+        let before = self.use_key(SLOW_RESPONSE_WITHIN).await.map_err(failed)?;
         let impairment = Impairment { delay, ..Impairment::default() };
         let ways = [(Party::Clients, party()), (party(), Party::Clients)];
         let map = LinkMap(ways.into_iter().map(|way| (way, impairment.clone())).collect());
         let applied = self.proxy.set(map).await.map_err(failed)?;
-        let slow = self.use_key(SLOW_ANSWER_WITHIN).await.map_err(failed)?;
+        let slow = self.use_key(SLOW_RESPONSE_WITHIN).await.map_err(failed)?;
         if slow < delay.0 * 2 {
             let ms = slow.as_millis();
             return Err(failed(format!("an answer that should take twice {delay} took {ms} ms")));

@@ -197,14 +197,16 @@ impl Cluster {
             Ok(_) => {}
         }
         let body = Limited::new(request.into_body(), BODY_MAX).collect().await;
-        let asked: Option<Value> = body.ok().and_then(|body| serde_json::from_slice(&body.to_bytes()).ok());
-        let Some(token) = asked.as_ref().and_then(|asked| asked["spec"]["token"].as_str()) else {
+        let submitted: Option<Value> =
+            body.ok().and_then(|body| serde_json::from_slice(&body.to_bytes()).ok());
+        let Some(token) = submitted.as_ref().and_then(|submitted| submitted["spec"]["token"].as_str()) else {
             return refusal(StatusCode::BAD_REQUEST, "no token to review");
         };
-        let wanted: Vec<&str> = match asked.as_ref().and_then(|asked| asked["spec"]["audiences"].as_array()) {
-            Some(audiences) => audiences.iter().filter_map(Value::as_str).collect(),
-            None => vec![AUDIENCE],
-        };
+        let wanted: Vec<&str> =
+            match submitted.as_ref().and_then(|submitted| submitted["spec"]["audiences"].as_array()) {
+                Some(audiences) => audiences.iter().filter_map(Value::as_str).collect(),
+                None => vec![AUDIENCE],
+            };
         let reviewed = self.review(token).and_then(|claims| {
             let for_whom: Vec<_> = wanted.iter().filter(|audience| claims.is_for(audience)).collect();
             if for_whom.is_empty() {
@@ -273,8 +275,8 @@ mod tests {
     async fn review(cluster: &Kubernetes, as_whom: &str, token: &str) -> (u16, Value) {
         let body = json!({ "spec": { "token": token } });
         let request = client(cluster).post(format!("{}{REVIEWS}", cluster.url)).bearer_auth(as_whom);
-        let answer = request.json(&body).send().await.unwrap();
-        (answer.status().as_u16(), answer.json().await.unwrap())
+        let response = request.json(&body).send().await.unwrap();
+        (response.status().as_u16(), response.json().await.unwrap())
     }
 
     #[tokio::test]
@@ -282,10 +284,10 @@ mod tests {
         let cluster = cluster().await;
         let reviewer = cluster.reviewer_token().unwrap();
         let app = cluster.token("production", "app", 60).unwrap();
-        let (status, answer) = review(&cluster, &reviewer, &app).await;
-        assert_eq!((status, &answer["status"]["authenticated"]), (201, &json!(true)));
-        assert_eq!(answer["status"]["user"]["username"], "system:serviceaccount:production:app");
-        assert_eq!(answer["status"]["audiences"], json!([AUDIENCE]));
+        let (status, body) = review(&cluster, &reviewer, &app).await;
+        assert_eq!((status, &body["status"]["authenticated"]), (201, &json!(true)));
+        assert_eq!(body["status"]["user"]["username"], "system:serviceaccount:production:app");
+        assert_eq!(body["status"]["audiences"], json!([AUDIENCE]));
         assert_eq!(review(&cluster, &app, &app).await.0, 403);
         assert_eq!(review(&cluster, "nobody", &app).await.0, 401);
         let another = Kubernetes::start(None).await.unwrap();
@@ -297,11 +299,11 @@ mod tests {
             "garbage".to_owned(),
         ];
         for token in refused {
-            let (status, answer) = review(&cluster, &reviewer, &token).await;
-            assert_eq!((status, &answer["status"]["authenticated"]), (201, &json!(false)), "{answer}");
+            let (status, body) = review(&cluster, &reviewer, &token).await;
+            assert_eq!((status, &body["status"]["authenticated"]), (201, &json!(false)), "{body}");
         }
         cluster.delete_account("production", "app");
-        let (_, answer) = review(&cluster, &reviewer, &app).await;
-        assert_eq!(answer["status"]["authenticated"], json!(false));
+        let (_, body) = review(&cluster, &reviewer, &app).await;
+        assert_eq!(body["status"]["authenticated"], json!(false));
     }
 }

@@ -149,10 +149,10 @@ impl Clients {
     async fn statuses(self) -> Vec<Status> {
         let mut seen = Vec::new();
         while self.goes_on() {
-            let asked = Instant::now();
+            let requested_at = Instant::now();
             let response = self.service.ask(Method::GET, "/status", None).await;
             let enabled = response.ok().and_then(|(_, body)| body["vault_enabled"].as_bool());
-            seen.push(Status { asked, answered: Instant::now(), enabled });
+            seen.push(Status { requested_at, responded_at: Instant::now(), enabled });
             tokio::time::sleep(STATUS_EVERY).await;
         }
         seen
@@ -161,8 +161,8 @@ impl Clients {
 
 /// A response of the status endpoint.
 struct Status {
-    asked: Instant,
-    answered: Instant,
+    requested_at: Instant,
+    responded_at: Instant,
     /// `vault_enabled`, if the response had it.
     enabled: Option<bool>,
 }
@@ -289,7 +289,7 @@ fn judged(traffics: &[Traffic], statuses: &[Status], killed: Instant) -> Result<
     let reported = |from: Option<Instant>, to: Option<Instant>| {
         // A status request during a change may return either value.
         let between = statuses.iter().filter(move |status| {
-            from.is_none_or(|from| status.asked > from) && to.is_none_or(|to| status.answered < to)
+            from.is_none_or(|from| status.requested_at > from) && to.is_none_or(|to| status.responded_at < to)
         });
         between.map(|status| status.enabled).collect::<Vec<_>>()
     };
@@ -354,9 +354,9 @@ mod tests {
     fn a_status_that_never_reports_the_loss_is_noticed() {
         let (traffic, killed) = record(1_500);
         let statuses = |lost: bool| -> Vec<_> {
-            let status = |asked: Instant, enabled| Status {
-                asked,
-                answered: asked + Duration::from_millis(200),
+            let status = |requested_at: Instant, enabled| Status {
+                requested_at,
+                responded_at: requested_at + Duration::from_millis(200),
                 enabled: Some(enabled),
             };
             let at = |ms| killed + Duration::from_millis(ms);

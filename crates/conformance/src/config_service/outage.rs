@@ -150,7 +150,7 @@ async fn seen(service: &Service, name: &'static str) -> Checked<Response> {
 struct Requester<'a> {
     service: &'a ServiceUnderTest,
     environment: &'a str,
-    answers: HashMap<&'static str, Received>,
+    responses: HashMap<&'static str, Received>,
 }
 
 impl Requester<'_> {
@@ -169,7 +169,7 @@ impl Requester<'_> {
 
     fn keep(&mut self, name: &'static str, status: u16, body: Value) -> &Received {
         let received = Received { status, headers: Value::Null, body };
-        self.answers.entry(name).insert_entry(received).into_mut()
+        self.responses.entry(name).insert_entry(received).into_mut()
     }
 
     async fn create(&mut self, name: &'static str, key: &str, value: &str, is_encrypted: bool) -> &Received {
@@ -205,49 +205,49 @@ async fn run_outage(
         refused: value("refused"),
         refused_secret: value("refused-secret"),
     };
-    let mut asking = Requester { service, environment, answers: HashMap::new() };
+    let mut requester = Requester { service, environment, responses: HashMap::new() };
     for (key, value, is_encrypted) in
         [("plain", &values.plain, false), ("encrypted", &values.secret, true), ("kept", &values.plain, false)]
     {
-        let made = asking.create("prepare", key, value, is_encrypted).await;
+        let made = requester.create("prepare", key, value, is_encrypted).await;
         if !(200..300).contains(&made.status) {
             bail!("before the outage, creating {key} returned {}", made.status);
         }
         for _ in 0..2 {
-            asking.ask("prepare", Method::GET, key, None).await;
+            requester.ask("prepare", Method::GET, key, None).await;
         }
     }
-    asking.ask("status before", Method::GET, "status", None).await;
+    requester.ask("status before", Method::GET, "status", None).await;
     let watch = RedisWatch::begin(&address).await?;
     behind.take_away().await?;
-    requests_during_outage(&mut asking, &values).await;
+    requests_during_outage(&mut requester, &values).await;
     // Always restored, because later cases need the cluster.
     behind.give_back(behind.cluster.nodes()).await?;
-    requests_after_outage(&mut asking, &values).await?;
+    requests_after_outage(&mut requester, &values).await?;
     let redis = redis_facts(watch, &address, &values).await?;
-    asking.keep("redis", 0, redis);
+    requester.keep("redis", 0, redis);
     for key in ["plain", "encrypted", "kept"] {
-        asking.ask("clean up", Method::DELETE, key, None).await;
+        requester.ask("clean up", Method::DELETE, key, None).await;
     }
-    Ok(asking.answers)
+    Ok(requester.responses)
 }
 
-async fn requests_during_outage(asking: &mut Requester<'_>, values: &Values) {
-    asking.await_status("status while away", false, STATUS_WITHIN).await;
-    asking.create("create while away", "new", &values.refused, false).await;
-    asking.create("create encrypted while away", "new-encrypted", &values.refused_secret, true).await;
+async fn requests_during_outage(requester: &mut Requester<'_>, values: &Values) {
+    requester.await_status("status while away", false, STATUS_WITHIN).await;
+    requester.create("create while away", "new", &values.refused, false).await;
+    requester.create("create encrypted while away", "new-encrypted", &values.refused_secret, true).await;
     let change =
         |value: &str, is_encrypted: bool| Some(json!({ "value": value, "is_encrypted": is_encrypted }));
-    asking.ask("update while away", Method::PUT, "plain", change(&values.refused, false)).await;
+    requester.ask("update while away", Method::PUT, "plain", change(&values.refused, false)).await;
     let change = change(&values.refused_secret, true);
-    asking.ask("update encrypted while away", Method::PUT, "encrypted", change).await;
-    asking.ask("get encrypted while away", Method::GET, "encrypted", None).await;
-    asking.ask("get cached while away", Method::GET, "kept", None).await;
-    asking.ask("delete while away", Method::DELETE, "kept", None).await;
+    requester.ask("update encrypted while away", Method::PUT, "encrypted", change).await;
+    requester.ask("get encrypted while away", Method::GET, "encrypted", None).await;
+    requester.ask("get cached while away", Method::GET, "kept", None).await;
+    requester.ask("delete while away", Method::DELETE, "kept", None).await;
 }
 
-async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> Result<()> {
-    asking.await_status("status afterwards", true, STATUS_WITHIN).await;
+async fn requests_after_outage(requester: &mut Requester<'_>, values: &Values) -> Result<()> {
+    requester.await_status("status afterwards", true, STATUS_WITHIN).await;
     for (name, key, was) in [
         ("get new afterwards", "new", None),
         ("get new encrypted afterwards", "new-encrypted", None),
@@ -255,16 +255,16 @@ async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> R
         ("get encrypted afterwards", "encrypted", Some(&values.secret)),
         ("get kept afterwards", "kept", Some(&values.plain)),
     ] {
-        let received = asking.ask(name, Method::GET, key, None).await;
+        let received = requester.ask(name, Method::GET, key, None).await;
         let status = received.status;
         let mut body = received.body.clone();
         if let (Some(was), Some(body)) = (was, body.as_object_mut()) {
             let as_it_was = body.get("value").is_some_and(|value| value == was.as_str());
             body.insert("as_it_was".to_owned(), as_it_was.into());
         }
-        asking.keep(name, status, body);
+        requester.keep(name, status, body);
     }
-    let mount = asking.service.kv_mount.clone().ok_or("the service's mount in the cluster is unknown")?;
+    let mount = requester.service.kv_mount.clone().ok_or("the service's mount in the cluster is unknown")?;
     for (name, key) in [
         ("stored new afterwards", "new"),
         ("stored new encrypted afterwards", "new-encrypted"),
@@ -272,10 +272,10 @@ async fn requests_after_outage(asking: &mut Requester<'_>, values: &Values) -> R
         ("stored encrypted afterwards", "encrypted"),
         ("stored kept afterwards", "kept"),
     ] {
-        let path = format!("{mount}/metadata/{}/outage-service/{key}", asking.environment);
-        let behind = asking.service.behind().map_err(|stop| format!("{stop:?}"))?;
+        let path = format!("{mount}/metadata/{}/outage-service/{key}", requester.environment);
+        let behind = requester.service.behind().map_err(|stop| format!("{stop:?}"))?;
         let (status, body) = behind.ask_leader(&path).await?;
-        asking.keep(name, status, body);
+        requester.keep(name, status, body);
     }
     Ok(())
 }

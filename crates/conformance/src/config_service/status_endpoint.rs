@@ -31,12 +31,12 @@ pub fn register(cases: &mut Cases) {
         service.quietly().create("api_key", &secret, true).await?.succeeds()?;
         let path = format!("/api_key/history?{}", service.owner());
         // The document does not say how to read the history. This is the most likely place.
-        let asked = service.quietly().ask(Method::GET, &path, None).await?;
-        if asked.status() == 404 || asked.status() == 405 {
+        let response = service.quietly().ask(Method::GET, &path, None).await?;
+        if response.status() == 404 || response.status() == 405 {
             return Err(CaseError::NotApplicable(format!(
                 "the document says \"no PostgreSQL entry\" and \"logged in PostgreSQL history\", and does \
                  not say how to read it; GET /api/v1/config/api_key/history returned {}",
-                asked.status()
+                response.status()
             )));
         }
         let history = service.ask(Method::GET, &path, None).await?;

@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{ChildProcess, describe, poll_until, ports};
 
-const ANSWERS_WITHIN: Duration = Duration::from_secs(10);
+const READY_WITHIN: Duration = Duration::from_secs(10);
 const ENDED_WITHIN: Duration = Duration::from_secs(10);
 const EVERY: Duration = Duration::from_millis(20);
 
@@ -98,7 +98,7 @@ impl Redis {
                 let tail = log_tail(&self.folder.join("redis.log"));
                 return Err(RedisError::failed("start it", format!("{}: {tail}", describe(status))));
             }
-            if began.elapsed() >= ANSWERS_WITHIN {
+            if began.elapsed() >= READY_WITHIN {
                 return Err(RedisError::failed("reach it", reason));
             }
             tokio::time::sleep(EVERY).await;

@@ -33,10 +33,10 @@ fn run_job() -> Result<std::convert::Infallible> {
     let job: Job = receive(&mut input).ok_or("it got no job")?;
     let stop = Stop::default();
     let updates = Arc::new(Updates(Mutex::new(control)));
-    let asked = stop.clone();
+    let listeners_stop = stop.clone();
     let listener = std::thread::spawn(move || {
         while let Some(reason) = receive(&mut input) {
-            asked.ask(reason);
+            listeners_stop.ask(reason);
         }
         std::process::exit(0)
     });

@@ -60,7 +60,7 @@ pub struct EngineInfo {
 }
 
 /// Podman takes seconds to describe itself.
-const ANSWERS_WITHIN: Duration = Duration::from_secs(20);
+const RESPONDS_WITHIN: Duration = Duration::from_secs(20);
 
 impl Engine {
     /// Connects to the engine that the `docker` command would use, and queries its properties.
@@ -69,18 +69,18 @@ impl Engine {
     }
 
     async fn connect_to(address: Address) -> Result<Self, DockerError> {
-        let asked = async {
+        let handshake = async {
             let api = address.client()?.negotiate_version().await?;
             let version = api.version().await?;
             let info = if is_podman(&version) { address.info_of_podman().await? } else { api.info().await? };
             Ok::<_, bollard::errors::Error>((api, version, info))
         };
-        let asked = tokio::time::timeout(ANSWERS_WITHIN, asked).await.map_err(|_| {
-            let reason = format!("{} did not answer within {} s", address.text(), ANSWERS_WITHIN.as_secs());
+        let handshake = tokio::time::timeout(RESPONDS_WITHIN, handshake).await.map_err(|_| {
+            let reason = format!("{} did not answer within {} s", address.text(), RESPONDS_WITHIN.as_secs());
             DockerError::Unreachable { why: reason }
         })?;
         let (api, version, info) =
-            asked.map_err(|error| DockerError::no_connection(&address.text(), &error))?;
+            handshake.map_err(|error| DockerError::no_connection(&address.text(), &error))?;
         let platform = format!(
             "{}/{}",
             version.os.as_deref().unwrap_or_default(),
@@ -105,7 +105,7 @@ impl Engine {
 
     #[doc(hidden)]
     pub async fn responds(&self) -> bool {
-        matches!(tokio::time::timeout(ANSWERS_WITHIN, self.api.ping()).await, Ok(Ok(_)))
+        matches!(tokio::time::timeout(RESPONDS_WITHIN, self.api.ping()).await, Ok(Ok(_)))
     }
 
     /// Its socket or its URL.

@@ -40,7 +40,7 @@ pub struct Image {
 const RECIPE: &str = "1";
 const BINARY: &str = "vaultquake.binary-sha256";
 /// A program prints its version at once, but the disk may still be busy after a pull.
-const ASKED_WITHIN: Duration = Duration::from_secs(60);
+const PRINTS_WITHIN: Duration = Duration::from_secs(60);
 /// The engine may be behind a slow link.
 const LOADED_WITHIN: Duration = Duration::from_secs(30 * 60);
 const CHUNK_LEN: usize = 1 << 20;
@@ -145,10 +145,10 @@ impl Engine {
             network: None,
         };
         self.create_container(owner, &plan).await?;
-        let asked = tokio::time::timeout(ASKED_WITHIN, self.answer(&plan.name)).await;
+        let output = tokio::time::timeout(PRINTS_WITHIN, self.output_of(&plan.name)).await;
         let (_, error) = self.remove_run(&owner.run_id).await;
-        let asked = asked.unwrap_or_else(|_| {
-            let reason = format!("it did not end within {} s", ASKED_WITHIN.as_secs());
+        let output = output.unwrap_or_else(|_| {
+            let reason = format!("it did not end within {} s", PRINTS_WITHIN.as_secs());
             Err(DockerError::Failed {
                 doing: format!("run `{program} {argument}`"),
                 why: reason,
@@ -156,14 +156,14 @@ impl Engine {
             })
         })?;
         match error.into_iter().next() {
-            None => Ok(asked),
+            None => Ok(output),
             Some(reason) => {
                 Err(DockerError::Failed { doing: "clean up".to_owned(), why: reason, status: None })
             }
         }
     }
 
-    async fn answer(&self, name: &str) -> Result<Option<String>, DockerError> {
+    async fn output_of(&self, name: &str) -> Result<Option<String>, DockerError> {
         match self.start_container(name).await {
             Ok(()) => {}
             // The program does not exist, or may not be executed.

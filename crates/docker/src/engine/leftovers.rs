@@ -124,7 +124,7 @@ impl Engine {
     /// `id` may also be a name. Returns once the object no longer exists.
     pub(super) async fn remove(&self, kind: &str, id: &str, within: Duration) -> Result<()> {
         let removed = wait_until("it is gone", within, EVERY, || async {
-            let asked = match kind {
+            let removal = match kind {
                 "container" => {
                     let options =
                         RemoveContainerOptions { force: true, v: true, ..RemoveContainerOptions::default() };
@@ -136,7 +136,7 @@ impl Engine {
                 }
                 _ => self.api.remove_network(id).await,
             };
-            match asked.map_err(DockerError::failed("remove it")) {
+            match removal.map_err(DockerError::failed("remove it")) {
                 Ok(()) => Ok(()),
                 Err(error) if error.is_gone() => Ok(()),
                 // Another removal may be running, or the engine may not know yet that the container has

@@ -224,10 +224,10 @@ mod tests {
 
     #[test]
     fn the_address_of_a_member_that_is_down_is_guessed() {
-        let asked = "https://10.0.0.11:8200";
-        assert_eq!(guessed(asked, "10.0.0.12:8201").as_deref(), Some("https://10.0.0.12:8200"));
-        assert_eq!(guessed(asked, "[fd00::2]:8201").as_deref(), Some("https://[fd00::2]:8200"));
-        assert_eq!(guessed(asked, "").as_deref(), None);
+        let known = "https://10.0.0.11:8200";
+        assert_eq!(guessed(known, "10.0.0.12:8201").as_deref(), Some("https://10.0.0.12:8200"));
+        assert_eq!(guessed(known, "[fd00::2]:8201").as_deref(), Some("https://[fd00::2]:8200"));
+        assert_eq!(guessed(known, "").as_deref(), None);
         assert_eq!(without_scheme("https://10.0.0.12:8201"), "10.0.0.12:8201");
     }
 

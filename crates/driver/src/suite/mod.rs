@@ -129,7 +129,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
         terms.commit = TrackedFiles::find(&typed.like.like).and_then(|files| files.commit());
         match Baseline::of_earlier_night(&history.of_this_suite(), typed, &terminal, &interrupts) {
             Ok(earlier) => baseline = Some(earlier),
-            Err(error) => terms.why_no_baseline = Some(error.into()),
+            Err(error) => terms.no_baseline_reason = Some(error.into()),
         }
     }
     let mut runner = SuiteRunner::new(plan, terms, launcher, baseline, history, terminal);

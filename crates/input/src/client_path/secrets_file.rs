@@ -19,7 +19,7 @@ pub fn parse_secrets(text: &str) -> Result<ApplicationSecrets, ConfigError> {
     let error = |line, reason: String| ConfigError { line, reason, help: HELP.into() };
     let secrets = as_typed(text).map_err(|cause| {
         let line = cause.location().map_or(1, |at| at.line() as usize);
-        error(line, why_unreadable(text).into())
+        error(line, unreadable_reason(text).into())
     })?;
     if secrets.len() > PATHS_MAX {
         return Err(error(1, format!("it has more than {PATHS_MAX} paths")));
@@ -35,7 +35,7 @@ pub fn parse_secrets(text: &str) -> Result<ApplicationSecrets, ConfigError> {
 }
 
 /// The parser's own message may quote a secret.
-fn why_unreadable(text: &str) -> &'static str {
+fn unreadable_reason(text: &str) -> &'static str {
     if text.lines().any(|line| line.starts_with("```")) {
         "the file has the fences of Markdown, which must go"
     } else if text.lines().any(|line| line.starts_with('\t')) {

@@ -192,7 +192,7 @@ impl<'s> Backend<'s> {
             return 0;
         }
         let has_port = ports().any(|port| port == Some(Address::API_PORT));
-        let asks = self.http_check().is_some_and(|check| check.request.asks_for_health());
+        let asks = self.http_check().is_some_and(|check| check.request.is_health_check());
         2 * usize::from(has_port) + 2 * usize::from(asks) + usize::from(names_the_server(section.name()))
     }
 

@@ -11,7 +11,7 @@ pub(crate) struct HealthRequest<'u> {
 }
 
 impl<'u> HealthRequest<'u> {
-    pub fn asks_for_health(self) -> bool {
+    pub fn is_health_check(self) -> bool {
         self.path().ends_with("/v1/sys/health")
     }
 
@@ -36,8 +36,8 @@ impl<'u> HealthRequest<'u> {
 
     fn statuses(self, parameter: &str, default: u16) -> Option<Vec<u16>> {
         Some(match self.path() {
-            _ if self.asks_for_health() && !["GET", "HEAD"].contains(&self.method) => vec![405],
-            _ if self.asks_for_health() => {
+            _ if self.is_health_check() && !["GET", "HEAD"].contains(&self.method) => vec![405],
+            _ if self.is_health_check() => {
                 vec![self.parameter(parameter).map_or(Ok(default), str::parse).ok()?]
             }
             "/v1/sys/init" | "/v1/sys/seal-status" => vec![200],

@@ -133,7 +133,7 @@ fn health_check(editor: &mut Editor, backend: &Backend, old: Option<&HttpCheck>)
     editor.note("a health check that sealed nodes fail");
     let section = backend.section();
     if let Some(old) = old.filter(|old| {
-        old.request.asks_for_health() && old.refuses(&[503]) && old.line.number > section.head.number
+        old.request.is_health_check() && old.refuses(&[503]) && old.line.number > section.head.number
     }) {
         let (path, query) = old.request.uri.split_once('?')?;
         let kept: Vec<_> = query

@@ -24,7 +24,7 @@ pub fn facts(record: &Record) -> Facts {
     let count = |count: usize| if record.living_voters() > 0 { u8::try_from(count).ok() } else { None };
     let mut nodes = read(count(record.living_voters() + non_voters), listed_by);
     if record.voters().any(|voter| voter.is_alive.is_none()) {
-        nodes = nodes.doubted("not every voter is known to be alive");
+        nodes = nodes.made_uncertain("not every voter is known to be alive");
     }
     Facts {
         product: read(record.product.as_deref().and_then(Product::from_name), "sys/health"),
@@ -55,7 +55,7 @@ fn audit_devices(record: &Record) -> Fact<Vec<Located<AuditDevice>>> {
             let value = AuditDevice::File(disks[0].path.clone());
             fact(vec![Located { value, ..devices[0].clone() }; devices.len()])
         }
-        None => fact(devices).doubted("nothing shows that the files are on different disks"),
+        None => fact(devices).made_uncertain("nothing shows that the files are on different disks"),
     }
 }
 

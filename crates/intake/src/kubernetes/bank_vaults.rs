@@ -55,7 +55,7 @@ pub fn read(resource: &Node, beside: &[&Node]) -> Option<Deployed> {
     deployed.facts.audit = audit(resource).or(deployed.facts.audit);
     if resource.at("spec.raftLeaderAddress").is_some() {
         deployed.facts.nodes =
-            deployed.facts.nodes.doubted("other Kubernetes clusters may run further nodes");
+            deployed.facts.nodes.made_uncertain("other Kubernetes clusters may run further nodes");
     }
     Some(deployed)
 }

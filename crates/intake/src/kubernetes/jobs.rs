@@ -28,8 +28,8 @@ pub fn add(
         if let Some(taken_for) = operations::read_document(&job.object, &mut deployed.operations) {
             if job.misses_sealed_pods(server) {
                 let unsealer = &mut deployed.operations.notes.unsealer;
-                *unsealer =
-                    earlier.or(unsealer.clone().doubted("its addresses do not lead to every sealed pod"));
+                *unsealer = earlier
+                    .or(unsealer.clone().made_uncertain("its addresses do not lead to every sealed pod"));
             }
             for object in job.maps.into_iter().chain([&job.object]) {
                 deployed.take_if_new(&object.location.file, taken_for);

@@ -129,7 +129,7 @@ fn overlaps(release_name: &str, keys: &[&str]) -> bool {
 
 fn add_uncertainties(release: &HelmRelease, values: &Values, deployed: &mut Deployed) {
     fn weaken<T>(fact: &mut Fact<T>, reason: Option<String>) {
-        *fact = reason.as_deref().into_iter().fold(take(fact), Fact::doubted);
+        *fact = reason.as_deref().into_iter().fold(take(fact), Fact::made_uncertain);
     }
     if uncertainty_of(release, values, &MODE).is_some() {
         // Which services exist is then not certain.

@@ -126,7 +126,11 @@ fn choose(server: &Server, ways: Vec<&Way>) -> Option<Fact<Route>> {
     routes.sort_by_key(safety);
     let first = routes.first()?.clone();
     let is_clear = routes.iter().all(|other| safety(other) == safety(&first)) || server.replicas() == 1;
-    Some(if is_clear { first } else { first.doubted("clients may use another of the servers' services") })
+    Some(if is_clear {
+        first
+    } else {
+        first.made_uncertain("clients may use another of the servers' services")
+    })
 }
 
 /// Whether a part of a route, under this key, names the service as a backend.
@@ -195,11 +199,11 @@ impl Way<'_> {
         let mut annotations =
             [self.ingress, self.written].into_iter().filter_map(|object| object.at("metadata.annotations"));
         if annotations.any(|all| OWN_CHECKS.iter().any(|word| all.mentions(word))) {
-            route.doubted("annotations give the cloud's balancer a health check of its own")
+            route.made_uncertain("annotations give the cloud's balancer a health check of its own")
         } else if probe.is_some() && path.is_none() {
-            route.doubted("the readiness probe is not understood")
+            route.made_uncertain("the readiness probe is not understood")
         } else if self.written.text(PUBLISHES).is_some_and(is_unevaluated) {
-            route.doubted("`publishNotReadyAddresses` could not be evaluated")
+            route.made_uncertain("`publishNotReadyAddresses` could not be evaluated")
         } else {
             route
         }

@@ -83,7 +83,7 @@ pub fn read(object: &Node, objects: &[&Node], adapt: &dyn Fn(Risk) -> Option<Fin
             observation.location.mark_uncertain("the rest of the pod does not change that");
         }
         deployed.facts.route =
-            take(&mut deployed.facts.route).doubted("a part of the pod could not be evaluated");
+            take(&mut deployed.facts.route).made_uncertain("a part of the pod could not be evaluated");
         deployed.configurations.iter_mut().flatten().for_each(|text| text.is_uncertain = true);
     }
     Some(deployed)
@@ -214,7 +214,7 @@ impl Workload<'_> {
         let mut version = version.map_or(Fact::Unknown, |version| Fact::Read(version, location.clone()));
         let mut product = Fact::Read(server.product, location);
         if is_series {
-            version = version.doubted("that tag moves with each patch release");
+            version = version.made_uncertain("that tag moves with each patch release");
         }
         let lacks_image =
             |pod: &PodSpec| pod.containers.iter().all(|other| other.image != server.container.image);
@@ -225,8 +225,8 @@ impl Workload<'_> {
             None
         };
         if let Some(reason) = unofficial.or(has_old_pod.then_some("a pod runs another image")) {
-            version = version.doubted(reason);
-            product = product.doubted(reason);
+            version = version.made_uncertain(reason);
+            product = product.made_uncertain(reason);
         }
         deployed.facts.product = product;
         deployed.facts.version = version;

@@ -51,7 +51,7 @@ pub(super) fn read(source: &Source, path: &Path, reader: &mut Reader) {
     } else {
         None
     };
-    reader.doubting(uncertainty, |reader| match folder.strip_prefix("cron.") {
+    reader.read_uncertain(uncertainty, |reader| match folder.strip_prefix("cron.") {
         Some(period @ ("hourly" | "daily" | "weekly" | "monthly")) => {
             let mut run = reader.machine.clone();
             run.run(source);
@@ -63,7 +63,9 @@ pub(super) fn read(source: &Source, path: &Path, reader: &mut Reader) {
             );
         }
         _ if is_table(source, path) => reader
-            .doubting(unfinished(source, path).or(unparsed(source)), |reader| table(source, path, reader)),
+            .read_uncertain(unfinished(source, path).or(unparsed(source)), |reader| {
+                table(source, path, reader)
+            }),
         _ => {}
     });
 }
@@ -132,7 +134,7 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
             .or(lacks_user.then_some(NO_USER))
             .or(is_ignored.then_some(BAD_FIELD))
         {
-            reader.doubting(replaced, |reader| {
+            reader.read_uncertain(replaced, |reader| {
                 reader.record(&run(entry.command), Trigger::Scheduled(never), &location)
             });
             continue;
@@ -149,7 +151,7 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         } else {
             None
         };
-        reader.doubting(uncertainty, |reader| {
+        reader.read_uncertain(uncertainty, |reader| {
             reader.record(&run(kept.unwrap_or(entry.command)), trigger, &location)
         });
         let jobs = first_job..reader.operations.notes.backups.len();

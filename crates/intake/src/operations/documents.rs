@@ -26,14 +26,14 @@ pub(super) fn read_loose(document: &Node, reader: &mut Reader) {
     role(document, reader);
     if document.get("kind").is_some() {
         if names_the_server(&document.plain_text()) {
-            reader.doubting(Some("nothing shows that it is applied for this cluster"), |reader| {
+            reader.read_uncertain(Some("nothing shows that it is applied for this cluster"), |reader| {
                 workload(document, reader)
             });
         }
     } else if document.get("jobs").is_some() {
         workflow(document, reader);
     } else {
-        reader.doubting(Some("nothing shows that it is used"), |reader| {
+        reader.read_uncertain(Some("nothing shows that it is used"), |reader| {
             snapshot_agent(document, reader);
             tasks("", document, reader);
         });
@@ -171,7 +171,7 @@ fn workflow(document: &Node, reader: &mut Reader) {
                 step.get("run").and_then(Node::as_source).into_iter().for_each(|script| run.run(script));
             }
             let first_job = reader.operations.notes.backups.len();
-            reader.doubting(Some("nothing shows which cluster the workflow reaches"), |reader| {
+            reader.read_uncertain(Some("nothing shows which cluster the workflow reaches"), |reader| {
                 reader.record(
                     &run,
                     Trigger::Scheduled(calendar::schedule(&calendars)),

@@ -38,7 +38,7 @@ pub(super) fn of(operations: &Operations, setting: &ClusterSetting) -> Facts {
 fn product(of_units: &[Fact<Product>]) -> Fact<Product> {
     let best = of_units.iter().cloned().fold(Fact::Unknown, Fact::or);
     let is_contradicted = of_units.iter().any(|other| other.is_known() && other.value() != best.value());
-    if is_contradicted { best.doubted("another unit starts the other product") } else { best }
+    if is_contradicted { best.made_uncertain("another unit starts the other product") } else { best }
 }
 
 fn restarts(operations: &Operations) -> Fact<bool> {

@@ -211,7 +211,7 @@ pub(super) fn complete(deployment: &mut Deployment, node: &Node) {
                 None
             };
             if is_of_audit {
-                deployment.operations.details.observations.push(observation.doubted(guess));
+                deployment.operations.details.observations.push(observation.made_uncertain(guess));
             }
             deployment.take(&refused.file, FileRole::LogRotation);
             continue;

@@ -19,7 +19,7 @@ pub(super) fn read(stack: &Stack, Operations { notes, details, .. }: &mut Operat
     };
     let observations = platform::of_arguments(&MACHINES, values, OF_MACHINE).into_iter().flatten();
     details.observations.extend(
-        observations.map(|observation| observation.doubted(Some("the servers run in this node pool"))),
+        observations.map(|observation| observation.made_uncertain(Some("the servers run in this node pool"))),
     );
     let zones = ["node_locations", "zones", "subnet_ids"].map(|path| values.all(path)).concat();
     if let Ok(count @ 1..) = u8::try_from(zones.len())

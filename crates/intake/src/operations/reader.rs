@@ -38,7 +38,7 @@ pub(super) struct Reader<'r> {
     /// The files to which no reference has led.
     pub loose: BTreeSet<&'r Path>,
     /// Why a file may have no effect.
-    pub doubted: BTreeMap<&'r Path, &'static str>,
+    pub uncertain_files: BTreeMap<&'r Path, &'static str>,
 }
 
 /// Adds what a container or a boot script has run, and returns the files from which something was taken.
@@ -63,7 +63,7 @@ impl<'r> Reader<'r> {
             taken: Vec::new(),
             followed: BTreeSet::new(),
             loose: BTreeSet::new(),
-            doubted: BTreeMap::new(),
+            uncertain_files: BTreeMap::new(),
         }
     }
 
@@ -73,7 +73,7 @@ impl<'r> Reader<'r> {
         }
     }
 
-    pub fn doubting(&mut self, uncertainty: Uncertainty, read: impl FnOnce(&mut Self)) {
+    pub fn read_uncertain(&mut self, uncertainty: Uncertainty, read: impl FnOnce(&mut Self)) {
         let outer = self.uncertainty;
         self.uncertainty = outer.or(uncertainty);
         read(self);
@@ -100,9 +100,9 @@ impl<'r> Reader<'r> {
         let lacks_script = !is_loose(&location.file) && run.scripts.iter().any(is_loose);
         let uncertainty =
             if lacks_script { Some("nothing was seen to install the script that it runs") } else { None };
-        let uncertainty =
-            uncertainty.or(run.scripts.iter().find_map(|path| self.doubted.get(path.as_path()).copied()));
-        self.doubting(uncertainty, |reader| reader.record_commands(run, trigger, location));
+        let uncertainty = uncertainty
+            .or(run.scripts.iter().find_map(|path| self.uncertain_files.get(path.as_path()).copied()));
+        self.read_uncertain(uncertainty, |reader| reader.record_commands(run, trigger, location));
     }
 
     fn record_commands(&mut self, run: &Shell, trigger: Trigger, location: &SourceLocation) {

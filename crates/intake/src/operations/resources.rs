@@ -49,7 +49,7 @@ pub(super) fn read_loose(loose: &[Source], tree: &Tree, reader: &mut Reader) {
         } else {
             None
         };
-        reader.doubting(uncertainty, |reader| read(stack, reader));
+        reader.read_uncertain(uncertainty, |reader| read(stack, reader));
         for object in stack.resources.iter().flat_map(objects::of_resource) {
             documents::read_loose(&object, reader);
         }
@@ -72,7 +72,7 @@ fn read(stack: &Stack, reader: &mut Reader) {
             || resource.uncertainty().or(resource.values.any_uncertainty()).is_some();
         let elsewhere =
             resource.values.get("provider").map(|_| "its provider may be that of another cluster");
-        reader.doubting(is_undecided.then_some(UNDECIDED).or(elsewhere), |reader| {
+        reader.read_uncertain(is_undecided.then_some(UNDECIDED).or(elsewhere), |reader| {
             if reader.uncertainty.is_none() {
                 super::access::read_resource(resource, &mut reader.operations.notes.access);
                 let found = of_arguments(

@@ -200,7 +200,7 @@ fn link_alerts(job: &BackupJob, deployment: &mut Deployment, tree: &Tree) {
     if best.value {
         deployment.facts.safeguards.add(
             Safeguard::BackupWatched,
-            Fact::Read(true, best.location).doubted("that alert was not tested"),
+            Fact::Read(true, best.location).made_uncertain("that alert was not tested"),
         );
     } else if !tree.sources().any(may_watch) {
         // Only their names show what the alarms of a cloud watch.

@@ -103,7 +103,7 @@ pub(super) fn complete(deployment: &mut Deployment, nodes: &[Node], tree: &Tree)
             }
         } else if process.variables == KnownVariables::AsCommitted {
             tokenless.extend(observations.map(|observation| {
-                observation.doubted(Some("nothing adds a token to the environment file"))
+                observation.made_uncertain(Some("nothing adds a token to the environment file"))
             }));
         } else if process.is_guessed || has_conditions || tree.mentions_any(&OTHER_SOURCES) {
             let done = "The seal got a token, although neither its stanza nor the unit has one.";

@@ -50,10 +50,10 @@ const OF_JOBS: &str = "Exec Type Requires PartOf Condition Assert Nice IO CPU Ti
 
 pub(super) fn read(units: &[Unit], reader: &mut Reader) {
     for unit in units.iter().filter(|unit| timer_option(unit).is_some()) {
-        reader.doubting(unit.uncertainty, |reader| timer(unit, units, reader));
+        reader.read_uncertain(unit.uncertainty, |reader| timer(unit, units, reader));
     }
     for unit in units {
-        reader.doubting(unit.uncertainty, |reader| service(unit, reader));
+        reader.read_uncertain(unit.uncertainty, |reader| service(unit, reader));
     }
 }
 
@@ -125,7 +125,7 @@ fn timer(timer: &Unit, units: &[Unit], reader: &mut Reader) {
         }
     };
     let run = service.run(&reader.machine);
-    reader.doubting(uncertainty.or(service.uncertainty), |reader| {
+    reader.read_uncertain(uncertainty.or(service.uncertainty), |reader| {
         reader.record(&run, Trigger::Scheduled(runs), location)
     });
     if reader.taken.iter().any(|file| file.path == timer.file) {

@@ -98,7 +98,9 @@ pub(crate) fn read_all(
     let whole = items.iter().filter(|item| item.source.first_line == 1 && item.source.is_editable);
     let uncertainty =
         |item: &Item| item.uncertainty.or_else(|| startable::uncertainty_of(item.source, &item.path, tree));
-    reader.doubted.extend(whole.filter_map(|item| Some((item.source.file.as_path(), uncertainty(item)?))));
+    reader
+        .uncertain_files
+        .extend(whole.filter_map(|item| Some((item.source.file.as_path(), uncertainty(item)?))));
     read_triggers(&items, &mut reader);
     for item in &items {
         read_contents(item, &mut reader);
@@ -162,14 +164,14 @@ fn read_triggers(items: &[Item], reader: &mut Reader) {
     systemd::read(&units(true), reader);
     let has_server =
         !reader.operations.notes.server_units.is_empty() && items.iter().any(|item| item.is_installed);
-    reader.doubting(has_server.then_some("nothing installs that unit"), |reader| {
+    reader.read_uncertain(has_server.then_some("nothing installs that unit"), |reader| {
         systemd::read(&units(false), reader)
     });
     let lacks_cron = disabled.iter().chain(&masked).any(|name| matches!(*name, "cron" | "crond"));
     for item in items {
         let uncertainty = item.uncertainty.or(lacks_cron.then_some("a script or a task turns cron off"));
-        reader.doubting(uncertainty, |reader| crontab::read(item.source, &item.path, reader));
-        reader.doubting(item.uncertainty, |reader| super::logrotate::read(item.source, reader));
+        reader.read_uncertain(uncertainty, |reader| crontab::read(item.source, &item.path, reader));
+        reader.read_uncertain(item.uncertainty, |reader| super::logrotate::read(item.source, reader));
     }
 }
 
@@ -200,7 +202,7 @@ fn read_contents(item: &Item, reader: &mut Reader) {
     let source = item.source;
     let before = reader.operations.audit_devices.clone();
     let uncertainty_before = reader.operations.notes.audit_uncertainty;
-    reader.doubting(item.uncertainty, |reader| {
+    reader.read_uncertain(item.uncertainty, |reader| {
         if TELLING.iter().any(|word| source.text.contains(word)) {
             // Commands of a playbook have no file of their own.
             let is_inline = item.is_installed && item.path == source.file && !source.is_editable;
@@ -232,7 +234,7 @@ fn read_script(source: &Source, reader: &mut Reader) {
     let mut run = reader.machine.clone();
     run.run_by_hand(source);
     let is_for_dev = run.commands.iter().any(|command| mode(command) == Some(Mode::DevServer));
-    reader.doubting(is_for_dev.then_some("that script starts a dev server"), |reader| {
+    reader.read_uncertain(is_for_dev.then_some("that script starts a dev server"), |reader| {
         let written = run.files.placed.iter().filter(|(path, text)| {
             text.source.file == source.file && !reader.machine.files.placed.contains_key(*path)
         });

@@ -229,7 +229,7 @@ fn complete_facts(deployment: &mut Deployment, nodes: &[Node], stated: &Facts, i
     let facts = &mut deployment.facts;
     let mut count = server::count(nodes, deployment.balancer.as_ref());
     if !is_plain || !facts.configuration.is_known() {
-        count = count.doubted("nothing shows how many servers are deployed");
+        count = count.made_uncertain("nothing shows how many servers are deployed");
     }
     deployment
         .unread
@@ -241,7 +241,8 @@ fn complete_facts(deployment: &mut Deployment, nodes: &[Node], stated: &Facts, i
     facts.unseal = servers::unsealer(facts);
     facts.audit = servers::audit_devices(facts, &nodes[0]);
     if facts.audit.value().is_some_and(|devices| may_share_a_disk(devices)) {
-        facts.audit = take(&mut facts.audit).doubted("nothing shows that the files are on different disks");
+        facts.audit =
+            take(&mut facts.audit).made_uncertain("nothing shows that the files are on different disks");
     }
     let audit = Facts { audit: stated.audit.clone(), ..Facts::default() };
     deployment.unread.extend(statements::contradicted(&audit, facts));

@@ -93,7 +93,7 @@ impl Companions<'_> {
             product: self.weighed(shown.product),
             unseal: self.weighed(shown.unseal),
             restarts: self.weighed(shown.restarts),
-            audit: if has_loose_device { shown.audit.doubted(UNREFERENCED) } else { shown.audit },
+            audit: if has_loose_device { shown.audit.made_uncertain(UNREFERENCED) } else { shown.audit },
             backup: self.weighed(shown.backup),
             route: self.route(deployment),
             monitoring: rules.min_by_key(Fact::is_known).unwrap_or_default(),
@@ -129,7 +129,7 @@ impl Companions<'_> {
         if has_address || has_names {
             route
         } else {
-            route.doubted("the servers' configuration has none of its addresses")
+            route.made_uncertain("the servers' configuration has none of its addresses")
         }
     }
 
@@ -143,7 +143,7 @@ impl Companions<'_> {
 
     fn weighed<T>(&self, fact: Fact<T>) -> Fact<T> {
         if fact.location().is_some_and(|location| self.is_uncertain(location)) {
-            fact.doubted(UNREFERENCED)
+            fact.made_uncertain(UNREFERENCED)
         } else {
             fact
         }

@@ -52,7 +52,7 @@ pub fn settle(cluster: &mut Cluster, facts: &mut Facts, stated: &Facts) -> Resul
 fn fill(facts: &mut Facts, node: &Node, uncertainty: Option<&str>) {
     fn set<T>(fact: &mut Fact<T>, read: Fact<T>, uncertainty: Option<&str>) {
         if fact.value().is_none() {
-            *fact = uncertainty.into_iter().fold(read, Fact::doubted);
+            *fact = uncertainty.into_iter().fold(read, Fact::made_uncertain);
         }
     }
     let uncertainty =
@@ -115,5 +115,9 @@ pub fn audit_devices(facts: &Facts, node: &Node) -> Fact<Vec<Located<AuditDevice
         enabled if allows_api => enabled.map(|enabled| [enabled, declared].concat()),
         _ => Fact::Read(declared, location),
     };
-    if facts.configuration.is_known() { devices } else { devices.doubted("that configuration is a guess") }
+    if facts.configuration.is_known() {
+        devices
+    } else {
+        devices.made_uncertain("that configuration is a guess")
+    }
 }

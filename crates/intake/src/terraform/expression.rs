@@ -85,14 +85,16 @@ impl Evaluator<'_> {
             uncertainty = uncertainty.or(key.any_uncertainty());
             entries.insert(name, self.value(item.expr()));
         }
-        Value::from(entries).doubted(&uncertainty)
+        Value::from(entries).made_uncertain(&uncertainty)
     }
 
     fn conditional(&self, conditional: &Conditional) -> Value {
         let condition = self.value(&conditional.cond_expr);
         let branches = [&conditional.false_expr, &conditional.true_expr];
         match condition.parsed::<bool>() {
-            Some(holds) => self.value(branches[usize::from(holds)]).doubted(&condition.any_uncertainty()),
+            Some(holds) => {
+                self.value(branches[usize::from(holds)]).made_uncertain(&condition.any_uncertainty())
+            }
             None if condition.is_error() => condition,
             None => Value::unknown_from(&branches.map(|branch| self.value(branch))),
         }
@@ -130,7 +132,7 @@ impl Evaluator<'_> {
         } else {
             Value::map(groups.into_iter().filter_map(|(key, mut group)| Some((key, group.pop()?))))
         };
-        Some(result.doubted(&uncertainty))
+        Some(result.made_uncertain(&uncertainty))
     }
 
     fn traversal(&self, traversal: &Traversal) -> Value {
@@ -197,7 +199,7 @@ impl Evaluator<'_> {
                 } else {
                     None
                 };
-                Value::from(!is_missing).doubted(&path.any_uncertainty()).doubted(&uncertainty)
+                Value::from(!is_missing).made_uncertain(&path.any_uncertainty()).made_uncertain(&uncertainty)
             }
             ("fileset", [folder, pattern]) => self.fileset(folder, pattern).unwrap_or_default(),
             ("templatefile", [path, variables]) => self.template(&self.file(path), variables),
@@ -218,13 +220,13 @@ impl Evaluator<'_> {
         if names.is_empty() {
             None
         } else {
-            Some(set.doubted(&folder.uncertainty).doubted(&pattern.uncertainty))
+            Some(set.made_uncertain(&folder.uncertainty).made_uncertain(&pattern.uncertainty))
         }
     }
 
     pub fn file(&self, path: &Value) -> Value {
         let source = path.text().and_then(|path| self.scope.file(&path));
-        source.map(file_content).unwrap_or_default().doubted(&path.any_uncertainty())
+        source.map(file_content).unwrap_or_default().made_uncertain(&path.any_uncertainty())
     }
 
     /// The blocks of each type become a list, as in a plan.
@@ -274,7 +276,7 @@ impl Evaluator<'_> {
         let iterator = body.get_attribute("iterator").and_then(|iterator| iterator.value.as_variable());
         let name = iterator.map_or(name, |name| name.as_str());
         let block = |pair| self.with(name, key_and_value(pair)).block(content, address);
-        pairs.into_iter().map(block).collect::<Value>().doubted(&collection.uncertainty)
+        pairs.into_iter().map(block).collect::<Value>().made_uncertain(&collection.uncertainty)
     }
 
     pub fn with(&self, name: &str, value: Value) -> Self {
@@ -300,7 +302,7 @@ fn unary(operator: UnaryOperator, operand: &Value) -> Value {
         UnaryOperator::Neg => operand.parsed().map(|number: f64| Value::from(0.0 - number)),
         UnaryOperator::Not => operand.parsed().map(|flag: bool| Value::from(!flag)),
     };
-    result.unwrap_or_default().doubted(&operand.any_uncertainty())
+    result.unwrap_or_default().made_uncertain(&operand.any_uncertainty())
 }
 
 fn binary(operator: BinaryOperator, left: &Value, right: &Value) -> Value {
@@ -327,5 +329,5 @@ fn binary(operator: BinaryOperator, left: &Value, right: &Value) -> Value {
         BinaryOperator::Mod => compute(|a, b| (a % b).into()),
     };
     let mut known = [left, right].into_iter().filter(|operand| !operand.is_unknown());
-    result.unwrap_or_default().doubted(&known.find_map(Value::any_uncertainty))
+    result.unwrap_or_default().made_uncertain(&known.find_map(Value::any_uncertainty))
 }

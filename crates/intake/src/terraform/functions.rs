@@ -12,11 +12,11 @@ pub fn call(name: &str, arguments: &[Value]) -> Value {
     } else if let Some(error) = arguments.iter().find(|argument| argument.is_error()) {
         Some(error.clone())
     } else if let Some(result) = rearrange(name, arguments).or_else(|| strings::rewrap(name, arguments)) {
-        Some(arguments.iter().fold(result, |result, argument| result.doubted(&argument.uncertainty)))
+        Some(arguments.iter().fold(result, |result, argument| result.made_uncertain(&argument.uncertainty)))
     } else {
         let result = compute(name, arguments).or_else(|| strings::call(name, arguments));
         let mut known = arguments.iter().filter(|argument| !argument.is_unknown());
-        result.map(|result| result.doubted(&known.find_map(Value::any_uncertainty)))
+        result.map(|result| result.made_uncertain(&known.find_map(Value::any_uncertainty)))
     };
     result.unwrap_or_else(|| Value::unknown_from(arguments))
 }
@@ -35,7 +35,7 @@ fn choose(name: &str, arguments: &[Value]) -> Option<Value> {
     if let ("can", [value]) = (name, arguments) {
         let is_decided = fails(value) || value.is_wholly_known();
         return if is_decided {
-            Some(Value::from(!fails(value)).doubted(&value.any_uncertainty()))
+            Some(Value::from(!fails(value)).made_uncertain(&value.any_uncertainty()))
         } else {
             None
         };
@@ -45,7 +45,11 @@ fn choose(name: &str, arguments: &[Value]) -> Option<Value> {
         "coalesce" => !is_blank(value),
         _ => !value.items().is_some_and(<[Value]>::is_empty),
     })?;
-    Some(arguments[chosen].clone().doubted(&arguments[..chosen].iter().find_map(Value::any_uncertainty)))
+    Some(
+        arguments[chosen]
+            .clone()
+            .made_uncertain(&arguments[..chosen].iter().find_map(Value::any_uncertainty)),
+    )
 }
 
 /// The functions that do not look at the items, so that each keeps its own doubt.
@@ -59,7 +63,7 @@ fn rearrange(name: &str, arguments: &[Value]) -> Option<Value> {
         ("length", [collection]) => Value::from(collection.pairs()?.len()).within(collection),
         ("lookup", [map, key, default @ ..]) => {
             let found = map.index(key);
-            if found.is_error() { default.first()?.clone().doubted(&found.uncertainty) } else { found }
+            if found.is_error() { default.first()?.clone().made_uncertain(&found.uncertainty) } else { found }
         }
         ("element", [list, at]) => {
             let items = list.items()?;
@@ -114,7 +118,7 @@ fn compute(name: &str, arguments: &[Value]) -> Option<Value> {
         ("zipmap", [keys, values]) => {
             Value::map(texts(keys)?.into_iter().zip(values.items()?.iter().cloned()))
         }
-        ("flatten", [list]) => Value::from_iter(flatten(list.items()?)?).doubted(&may_be_lists(list)),
+        ("flatten", [list]) => Value::from_iter(flatten(list.items()?)?).made_uncertain(&may_be_lists(list)),
         ("compact", [list]) => {
             let kept = list.items()?.iter().filter(|item| !is_blank(item));
             kept.map(|item| (!item.is_unknown() || is_attribute(item)).then(|| item.clone()))

@@ -240,14 +240,14 @@ impl<'m> Frame<'_, 'm> {
         let default = || variable.argument("default").map(|default| evaluator.value(default));
         let refuses_null = variable.argument("nullable").and_then(|flag| flag.as_bool()) == Some(false);
         let value = match given {
-            Some(given) if given.is_null() && refuses_null => default()?.doubted(&given.uncertainty),
+            Some(given) if given.is_null() && refuses_null => default()?.made_uncertain(&given.uncertainty),
             Some(given) => given,
             None if self.instance.call.is_some() => default()?,
-            None => default()?.doubted(&self.run.inputs.uncertainty),
+            None => default()?.made_uncertain(&self.run.inputs.uncertainty),
         };
         let passed = if self.instance.call.is_none() { self.run.inputs.passed.get(name) } else { None };
-        let value =
-            value.doubted(&passed.map(|file| format!("{} may set `{name}` too", file.display()).into()));
+        let value = value
+            .made_uncertain(&passed.map(|file| format!("{} may set `{name}` too", file.display()).into()));
         let value =
             variable.argument("type").into_iter().fold(value, |value, kind| convert(value, kind, &evaluator));
         let is_sensitive =
@@ -268,7 +268,7 @@ impl<'m> Frame<'_, 'm> {
             let of_call = self.instance.call.as_ref().and_then(|call| call.uncertainty.clone());
             let resource = Resource {
                 entry: self.entry(declaration.location()),
-                count: count.clone().doubted(&unmodelled).doubted(&of_call),
+                count: count.clone().made_uncertain(&unmodelled).made_uncertain(&of_call),
                 ..Resource::new(&self.instance.prefix, kind, name, key, declaration.location())
             };
             self.instantiate(resource, declaration, evaluator)
@@ -284,7 +284,7 @@ impl<'m> Frame<'_, 'm> {
                         &count,
                     )
                 };
-                return (0..number).map(one).collect::<Value>().doubted(&count.uncertainty);
+                return (0..number).map(one).collect::<Value>().made_uncertain(&count.uncertainty);
             }
         } else if let Some(each) = declaration.argument("for_each").map(|each| evaluator.value(each)) {
             let can_count = |pairs: &Vec<[Value; 2]>| {
@@ -298,14 +298,14 @@ impl<'m> Frame<'_, 'm> {
                     let inner = evaluator.with("each", key_and_value(pair).within(&each));
                     (key.clone(), make(&format!("[{key:?}]"), &inner, &count))
                 };
-                return Value::map(pairs.into_iter().map(one)).doubted(&each.uncertainty);
+                return Value::map(pairs.into_iter().map(one)).made_uncertain(&each.uncertainty);
             }
         } else {
             return make("", &evaluator, &1.into());
         }
         let uncertainty =
             format!("no file decides how many instances the block at {} has", declaration.location());
-        let mut unknown = Value::default().doubted(&Some(uncertainty.into()));
+        let mut unknown = Value::default().made_uncertain(&Some(uncertainty.into()));
         unknown.references = make("[*]", &evaluator, &unknown).references;
         unknown
     }
@@ -357,7 +357,7 @@ fn add_computed(kind: &str, entries: &mut Entries, evaluator: &Evaluator) {
         "data.local_file" => ("content", evaluator.file(&argument("filename"))),
         "data.aws_availability_zones" | "data.google_compute_zones" => {
             let uncertainty = Some("the region is only taken to have three zones".into());
-            ("names", Value::from_iter(["zone-a", "zone-b", "zone-c"]).doubted(&uncertainty))
+            ("names", Value::from_iter(["zone-a", "zone-b", "zone-c"]).made_uncertain(&uncertainty))
         }
         _ if kind.starts_with("kubernetes_") => {
             let Some(mut metadata) = argument("metadata").get("") else { return };

@@ -155,7 +155,7 @@ impl<'m> Root<'m> {
 
     /// Whatever sets a required variable can set the others too. Only a secret is expected to be missing from
     /// a file of variables.
-    fn doubting_defaults(mut self) -> Self {
+    fn with_uncertain_defaults(mut self) -> Self {
         let is_missing = |variable: &Declaration| {
             let is_secret = variable.argument("sensitive").and_then(|flag| flag.as_bool()) == Some(true);
             variable.argument("default").is_none()
@@ -246,11 +246,11 @@ fn environments<'m>(module: &'m Module, files: &[VariableFile]) -> Vec<Root<'m>>
     }
     let of_name = |(name, files): (&String, &Vec<&VariableFile>)| {
         let root = Root { environment: Some(name.clone()), ..base.clone() };
-        files.iter().copied().fold(root, Root::with).doubting_defaults()
+        files.iter().copied().fold(root, Root::with).with_uncertain_defaults()
     };
     let mut roots: Vec<_> = named.iter().map(of_name).collect();
     // Production may be the one that needs no file.
-    let base = base.doubting_defaults();
+    let base = base.with_uncertain_defaults();
     if roots.is_empty() {
         roots.push(base);
     } else if base.inputs.uncertainty.is_none()
@@ -314,5 +314,5 @@ fn of_terragrunt<'m>(
         skipped,
         ..Root::new(module)
     };
-    Some(root.doubting_defaults())
+    Some(root.with_uncertain_defaults())
 }

@@ -128,6 +128,6 @@ impl Stack {
             found.retain(|resource| !resource.kind.starts_with("data."));
         }
         let [only] = found[..] else { return None };
-        Some(only.values.clone().doubted(&value.uncertainty))
+        Some(only.values.clone().made_uncertain(&value.uncertainty))
     }
 }

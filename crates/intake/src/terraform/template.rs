@@ -59,7 +59,7 @@ impl Evaluator<'_> {
         let inner = Evaluator { scope: self.scope, lines: &lines, bound };
         let Some(mut result) = Budget::without_cycle(&text.content, || inner.text(&parsed)) else {
             Budget::record(&location.file, Limit::Recursion);
-            return Value::from("").doubted(&Some(Limit::Recursion.to_string().into()));
+            return Value::from("").made_uncertain(&Some(Limit::Recursion.to_string().into()));
         };
         if !source.is_editable || text.lines.windows(2).any(|pair| pair[0] + 1 != pair[1]) {
             result.lines.clear();
@@ -82,7 +82,7 @@ impl Evaluator<'_> {
         if self.is_full(&text) {
             Value::default()
         } else {
-            Value::from(Data::Text(text.into())).doubted(&uncertainty)
+            Value::from(Data::Text(text.into())).made_uncertain(&uncertainty)
         }
     }
 

@@ -139,14 +139,14 @@ impl Value {
         Self { references, uncertainty, ..Self::default() }
     }
 
-    pub fn doubted(self, uncertainty: &Uncertainty) -> Self {
-        // A doubt about the whole replaces one about single words.
+    pub fn made_uncertain(self, uncertainty: &Uncertainty) -> Self {
+        // An uncertainty about the whole replaces one about single words.
         let is_replaced =
             uncertainty.is_some() && (self.uncertainty.is_none() || self.certain_part().is_some());
         if is_replaced { Self { uncertainty: uncertainty.clone(), ..self } } else { self }
     }
 
-    /// The text with a gap for each doubtful word, if those words are the only doubt about the value.
+    /// The text with a gap for each uncertain word, if nothing else is uncertain about the value.
     pub fn certain_part(&self) -> Option<&str> {
         let text = self.rendered()?;
         Rc::ptr_eq(self.uncertainty.as_ref()?, text.uncertainty.as_ref()?)
@@ -189,7 +189,7 @@ impl Value {
     /// Gives it the doubt of what it is taken from, and that one's place if it has none.
     pub fn within(mut self, outer: &Self) -> Self {
         self.location = self.location.or_else(|| outer.location.clone());
-        self.doubted(&outer.uncertainty)
+        self.made_uncertain(&outer.uncertainty)
     }
 
     pub fn is_null(&self) -> bool {
@@ -300,7 +300,7 @@ impl Value {
             }
             _ => Some(Self::unknown_from(std::slice::from_ref(self))),
         };
-        found.unwrap_or_else(|| Data::Error.into()).within(self).doubted(&key.any_uncertainty())
+        found.unwrap_or_else(|| Data::Error.into()).within(self).made_uncertain(&key.any_uncertainty())
     }
 
     /// All that is set at a path such as `health_check.path`. Lists on the way and at its end are taken
@@ -341,7 +341,7 @@ impl Value {
     /// A fact that rests on this value.
     pub fn fact<T>(&self, value: T, fallback: &SourceLocation) -> Fact<T> {
         let read = Fact::Read(value, self.location.as_deref().unwrap_or(fallback).clone());
-        self.any_uncertainty().iter().fold(read, |fact, uncertainty| fact.doubted(uncertainty))
+        self.any_uncertainty().iter().fold(read, |fact, uncertainty| fact.made_uncertain(uncertainty))
     }
 
     pub fn to_json(&self) -> Json {

@@ -150,14 +150,14 @@ impl KeyOp {
     }
 
     /// Whether it reads the value or the metadata of its secret.
-    pub(crate) fn asks_for_a_secret(&self) -> bool {
+    pub(crate) fn reads_value_or_metadata(&self) -> bool {
         self.op.reads_a_secret() || self.op == Workload::Kv2Metadata
     }
 
     /// Whether it is a read whose response says something about the secret, right or wrong.
     pub(super) fn is_response_about_secret(&self) -> bool {
         let has_content = self.is_ok() && (self.value().is_some() || self.version().is_some());
-        self.asks_for_a_secret()
+        self.reads_value_or_metadata()
             && (has_content || matches!(self.error, Some(ErrorKind::NotFound | ErrorKind::Malformed)))
     }
 

@@ -155,7 +155,7 @@ fn refused_without_cause(facts: &Facts) -> Vec<Violation> {
 /// connected.
 fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation> {
     let until_ms = until_ms(facts, fault);
-    let mut asked: BTreeMap<(&NodeId, Workload), Service> = BTreeMap::new();
+    let mut services: BTreeMap<(&NodeId, Workload), Service> = BTreeMap::new();
     let kept = Sent::over(facts, Connections::Kept);
     let fresh = Sent::over(facts, Connections::Fresh);
     let mut last_served: BTreeMap<_, u64> = BTreeMap::new();
@@ -181,12 +181,12 @@ fn lost_others(facts: &Facts, fault: &FaultFact, from_ms: f64) -> Vec<Violation>
     };
     for op in kept.chain(fresh).filter(is_judged) {
         if let Some(node) = &op.shape.node {
-            asked.entry((node, op.op)).or_default().add(&op);
+            services.entry((node, op.op)).or_default().add(&op);
         }
     }
     let whose: Vec<_> = fault.nodes.iter().map(NodeId::as_str).collect();
     let when = format!("while the certificate of {} had expired", whose.join(", "));
-    asked
+    services
         .into_iter()
         .filter_map(|(kind, ops)| ops.violation(facts, Code::OtherNodeNotServing, kind, &when))
         .collect()
@@ -334,7 +334,7 @@ mod tests {
         let summary = &found.violations[0].summary;
         assert!(summary.starts_with("n3 did not serve 180 of "), "{summary}");
         let mut killed = run(stalled);
-        let asked = Event::FaultRequested {
+        let kill = Event::FaultRequested {
             fault: "f2".into(),
             kind: FaultKind::Kill,
             target: "n3".into(),
@@ -343,7 +343,7 @@ mod tests {
             strain: None,
         };
         let took = Event::FaultApplied { fault: "f2".into(), evidence: "gone".into() };
-        for (t_ms, event) in [(14e3, asked), (14_001.0, took)] {
+        for (t_ms, event) in [(14e3, kill), (14_001.0, took)] {
             killed.journal.push(vaultquake_model::Entry { t_ms, event });
         }
         assert_eq!(verdict(check, &killed).0, Verdict::Inconclusive);

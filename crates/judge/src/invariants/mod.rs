@@ -278,7 +278,7 @@ fn listed<K: Ord, T, V: Into<Option<Violation>>>(
 }
 
 /// Why requests may be missing from the history. A value that nobody wrote then proves nothing.
-fn why_incomplete(facts: &Facts) -> Option<&'static str> {
+fn incomplete_history_reason(facts: &Facts) -> Option<&'static str> {
     let error = facts.events().any(|(_, event)| matches!(event, Event::HarnessError { .. }));
     let reasons = [
         (!facts.run.damage.is_empty(), "the run folder is damaged"),

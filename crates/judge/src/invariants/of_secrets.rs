@@ -2,7 +2,7 @@
 //! of them.
 
 use super::no_lost_writes::{self, Compared};
-use super::{Checked, cas_exclusive, linearizable, responses_genuine, why_incomplete};
+use super::{Checked, cas_exclusive, incomplete_history_reason, linearizable, responses_genuine};
 use crate::facts::Facts;
 use vaultquake_model::InvariantId::{self, CasExclusive, Linearizable, NoLostWrites, ResponsesGenuine};
 
@@ -21,7 +21,7 @@ pub(crate) fn check_together<'a>(
     let wants_winners = is_wanted(CasExclusive);
     let wants_writes = is_wanted(NoLostWrites);
     let wants_responses = is_wanted(ResponsesGenuine);
-    let is_incomplete = why_incomplete(facts).is_some();
+    let is_incomplete = incomplete_history_reason(facts).is_some();
     let reads = no_lost_writes::read_back(facts);
     let found =
         facts.survey_with(|(orders, winners, compared, responses): &mut Found<'a>, secret, reused| {

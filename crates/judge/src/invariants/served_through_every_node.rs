@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{FaultKind, NodeId, ViolationCode as Code, Workload};
 
 /// Fewer requests of one kind say nothing about a node.
-const ASKED_MIN: usize = 3;
+const REQUESTS_MIN: usize = 3;
 /// A request that took longer counts as never answered.
 const NEVER_ANSWERED_US: u64 = 5_000_000;
 
@@ -36,15 +36,15 @@ pub fn check(facts: &Facts) -> Checked {
     let mut thin = Vec::new();
     let mut rare = BTreeSet::new();
     for rest in &rests {
-        let asked = requests_in(facts, rest);
-        thin.extend(hidden_by_quota(facts, rest, &asked));
+        let requests = requests_in(facts, rest);
+        thin.extend(hidden_by_quota(facts, rest, &requests));
         for running in facts.running_at(rest.start_ms) {
-            let of_node = asked.iter().filter(|((node, _), _)| *node == running);
-            if is_required(&rest) && !of_node.clone().any(|(_, ops)| ops.requests >= ASKED_MIN) {
+            let of_node = requests.iter().filter(|((node, _), _)| *node == running);
+            if is_required(&rest) && !of_node.clone().any(|(_, ops)| ops.requests >= REQUESTS_MIN) {
                 thin.push(format!("{running} received too few requests {}", rest.when));
             }
             for (kind, ops) in of_node {
-                if ops.requests < ASKED_MIN {
+                if ops.requests < REQUESTS_MIN {
                     if is_required(&rest) {
                         rare.insert(kind.1);
                     }
@@ -71,7 +71,7 @@ fn hidden_by_quota<'f>(facts: &'f Facts, rest: &QuietPeriod, asked: &Requests<'f
     let ops = facts.of_loads(|_| true).within(rest.start_ms, rest.end_ms);
     let refused = ops.filter(|op| op.is_refused_by_quota() && !op.route.is_service());
     let kinds = refused.filter_map(|op| Some((op.shape.node.as_ref()?, op.op)));
-    let hidden = kinds.filter(|kind| asked.get(kind).is_none_or(|ops| ops.requests < ASKED_MIN));
+    let hidden = kinds.filter(|kind| asked.get(kind).is_none_or(|ops| ops.requests < REQUESTS_MIN));
     hidden
         .map(|(node, workload)| format!("a quota refused {workload} through {node} {}", rest.when))
         .collect()
@@ -81,7 +81,7 @@ fn hidden_by_quota<'f>(facts: &'f Facts, rest: &QuietPeriod, asked: &Requests<'f
 type Requests<'f> = BTreeMap<(&'f NodeId, Workload), Service>;
 
 fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
-    let mut asked: Requests = BTreeMap::new();
+    let mut requests: Requests = BTreeMap::new();
     for op in Sent::of_loads(facts).within(rest.start_ms, rest.end_ms) {
         let sent_ms = op.sent_ms();
         let done_ms = op.done_ms();
@@ -94,10 +94,10 @@ fn requests_in<'f>(facts: &'f Facts, rest: &QuietPeriod) -> Requests<'f> {
             && let Some(node) = &op.shape.node
             && (is_within || was_begun_within)
         {
-            asked.entry((node, op.op)).or_default().add(&op);
+            requests.entry((node, op.op)).or_default().add(&op);
         }
     }
-    asked
+    requests
 }
 
 #[cfg(test)]

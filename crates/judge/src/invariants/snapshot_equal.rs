@@ -16,7 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{Entry, Event, Outcome, Verdict, Violation, ViolationCode as Code};
 
 struct Taken {
-    asked_us: u64,
+    requested_us: u64,
     whole_us: u64,
 }
 
@@ -45,7 +45,7 @@ pub fn restore_ms(facts: &Facts) -> Option<f64> {
 pub fn check(facts: &Facts) -> Checked {
     let taken = facts.events().find_map(|(t_ms, event)| match event {
         Event::SnapshotTaken { asked_ms, .. } => {
-            Some(Taken { asked_us: (asked_ms * 1e3) as u64, whole_us: (t_ms * 1e3).ceil() as u64 })
+            Some(Taken { requested_us: (asked_ms * 1e3) as u64, whole_us: (t_ms * 1e3).ceil() as u64 })
         }
         _ => None,
     });
@@ -134,12 +134,12 @@ impl Compared {
 
 impl Taken {
     fn must_have(&self, op: &KeyOp) -> bool {
-        op.is_acknowledged_write() && op.done_us < self.asked_us
+        op.is_acknowledged_write() && op.done_us < self.requested_us
     }
 
     /// `what` is the beginning of the sentence.
     fn lacks(&self, facts: &Facts, what: String, op: &KeyOp, entry: &Entry) -> Violation {
-        let before_ms = (self.asked_us - op.done_us) as f64 / 1e3;
+        let before_ms = (self.requested_us - op.done_us) as f64 / 1e3;
         let summary = format!(
             "{what} was acknowledged {before_ms:.1} ms before the snapshot was requested, but is not in it"
         );

@@ -7,7 +7,7 @@ use vaultquake_model::{AcceptedCheck, Bound, Excuse, FindingKey, FindingKind, Un
 
 /// A slow runner explains so many times a limit on latency.
 const TOLERATED_MULTIPLE: f64 = 10.0;
-const WHY_TOLERATED: &str = "you have not promised this limit, and latency depends on the machine";
+const TOLERANCE_REASON: &str = "you have not promised this limit, and latency depends on the machine";
 
 /// An excuse whose bound is kept, with its evidence.
 pub(super) type Claim = (Excuse, String);
@@ -17,7 +17,7 @@ pub(super) fn allowance(night: &Night, key: &FindingKey, tally: &NightTally) -> 
         return Some((Excuse::Accepted, entry.reason.clone()));
     }
     if is_tolerated(night, key, tally) {
-        Some((Excuse::UnpromisedLatency, WHY_TOLERATED.into()))
+        Some((Excuse::UnpromisedLatency, TOLERANCE_REASON.into()))
     } else {
         None
     }

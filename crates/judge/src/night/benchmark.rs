@@ -119,7 +119,7 @@ fn compare_with(
             (Some(_), _) => "too few runs with the earlier files gave a result",
             (None, Outage | Rerouting) => "there is no baseline yet",
             (None, ReadLatency) => {
-                night.evidence.why_no_baseline.as_deref().unwrap_or("only `fail_on: news` compares it")
+                night.evidence.no_baseline_reason.as_deref().unwrap_or("only `fail_on: news` compares it")
             }
         };
         (BenchmarkOutcome::NoBaseline, reason)

@@ -40,7 +40,7 @@ pub struct NightEvidence {
     pub needs_comparison: bool,
     /// The places at which tonight's files differ from the earlier ones.
     pub edits: Vec<String>,
-    pub why_no_baseline: Option<String>,
+    pub no_baseline_reason: Option<String>,
     /// The commit of the twin's files, unless they have changes that are not committed.
     pub commit: Option<String>,
     pub accepted: Vec<AcceptedCheck>,

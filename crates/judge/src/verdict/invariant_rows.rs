@@ -157,7 +157,7 @@ impl InvariantRows {
         let is_required = row.gating;
         let mut observations = claims.observe_violations(row);
         let mut worst = Verdict::Pass;
-        let mut why_undecided = None;
+        let mut undecided_reason = None;
         for (violation, observation) in row.violations.iter_mut().zip(&observations) {
             worst = worst.max(observation.verdict());
             let Some(used) = observation.used_excuse() else { continue };
@@ -165,7 +165,7 @@ impl InvariantRows {
                 violation.details.excused_by = Some(used.excuse);
             }
             if observation.verdict() == Verdict::Inconclusive {
-                why_undecided = Some(used.evidence);
+                undecided_reason = Some(used.evidence);
             }
         }
         // Violations that were only counted may be of any kind, unless a fault explains all the others.
@@ -174,7 +174,7 @@ impl InvariantRows {
         row.gating = is_required || worst != Verdict::Pass || uncut.counted > 0 && !is_all_natural;
         if row.gating {
             observations.push(Observation::judged(&row.id, uncut.rest));
-            if let Some(reason) = why_undecided
+            if let Some(reason) = undecided_reason
                 && worst.max(uncut.rest) == Verdict::Inconclusive
             {
                 undecide(&mut row.verdict, &mut row.note, &reason);

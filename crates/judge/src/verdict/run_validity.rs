@@ -159,7 +159,7 @@ fn stops(facts: &Facts) -> Vec<String> {
 }
 
 fn faults(facts: &Facts) -> Vec<String> {
-    let mut reasons: Vec<String> = facts.faults.iter().filter_map(why_invalid).collect();
+    let mut reasons: Vec<String> = facts.faults.iter().filter_map(invalidity_reason).collect();
     // A long run begins no fault after its time is over. Every other cause of a missing fault is a reason of
     // its own.
     if facts.run.info.scenario.stretched_to().is_some() && !facts.faults.is_empty() {
@@ -214,7 +214,7 @@ pub fn faults_left_out(facts: &Facts) -> Option<String> {
     }
 }
 
-fn why_invalid(fault: &FaultFact) -> Option<String> {
+fn invalidity_reason(fault: &FaultFact) -> Option<String> {
     let FaultFact { id, kind, target, .. } = fault;
     if let Some(reason) = &fault.not_applied {
         return Some(format!("fault {id} ({kind} {target}) did not take effect: {reason}"));

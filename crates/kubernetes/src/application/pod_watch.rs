@@ -1,7 +1,7 @@
 //! The life of one pod: creates it, reports its start, its files and the end of its sidecar, and removes it.
 
 use super::manifest::{APP, HAS_SECRET, INIT, SIDECAR, STARTED, read_files};
-use super::progress::{container, has_run, interference, last_end, time_of, why_pending, without_times};
+use super::progress::{container, has_run, interference, last_end, pending_reason, time_of, without_times};
 use super::removal::remove_pod;
 use crate::api::{KubeApi, KubeError};
 use crate::rbac_role::application_pod;
@@ -132,7 +132,7 @@ impl PodWatch {
         if !has_secret {
             match container(&pod, INIT).filter(|init| has_run(init)) {
                 Some(init) => self.look_at_init(init).await?,
-                None => why_pending(&pod, INIT)
+                None => pending_reason(&pod, INIT)
                     .into_iter()
                     .for_each(|reason| self.report(PodStatus::Pending { reason })),
             }

@@ -50,7 +50,7 @@ pub fn interference(pod: &Pod) -> Option<String> {
 }
 
 /// Why the container `first` does not run yet.
-pub fn why_pending(pod: &Pod, first: &str) -> Option<String> {
+pub fn pending_reason(pod: &Pod, first: &str) -> Option<String> {
     let mut conditions = pod.status.iter().flat_map(|status| items(&status.conditions));
     if let Some(unscheduled) = conditions.find(|it| it.type_ == "PodScheduled" && it.status == "False") {
         return Some(phrase(&unscheduled.reason, &unscheduled.message));

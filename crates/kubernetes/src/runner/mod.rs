@@ -89,9 +89,9 @@ pub struct CommandRequest {
 }
 
 /// Where hooks leave their requests, below the home of the pod.
-pub const ASKS: &str = "asks";
+pub const REQUESTS_FOLDER: &str = "asks";
 /// Where they find the responses: nothing, or what went wrong.
-pub const ANSWERS: &str = "answers";
+pub const RESPONSES_FOLDER: &str = "answers";
 
 /// The lines that the script in [`Runner::news`] writes.
 fn read_news(lines: &str) -> (Vec<CommandRequest>, Option<u8>) {
@@ -340,7 +340,7 @@ impl Runner {
     /// bytes.
     pub async fn news(&self, known: u64) -> Result<PodOutput, KubeError> {
         let script = format!(
-            "cd {HOME}; : > alive; for a in {ASKS}/*; do [ ! -e \"$a\" ] || echo \"ask ${{a#{ASKS}/}} $(cat \
+            "cd {HOME}; : > alive; for a in {REQUESTS_FOLDER}/*; do [ ! -e \"$a\" ] || echo \"ask ${{a#{REQUESTS_FOLDER}/}} $(cat \
              \"$a\")\" >&2; done; [ ! -e ended ] || echo \"ended $(cat ended)\" >&2; [ ! -e output ] || \
              tail -c +{} output",
             known + 1
@@ -355,8 +355,9 @@ impl Runner {
         let id = &ask.id;
         self.put(&format!("answer-{id}"), error.as_bytes(), "600").await?;
         // The hook sees the response only once it is complete.
-        let script =
-            format!("cd {HOME} && mkdir -p {ANSWERS} && rm -f {ASKS}/{id} && mv answer-{id} {ANSWERS}/{id}");
+        let script = format!(
+            "cd {HOME} && mkdir -p {RESPONSES_FOLDER} && rm -f {REQUESTS_FOLDER}/{id} && mv answer-{id} {RESPONSES_FOLDER}/{id}"
+        );
         self.shell(&script, None, SAYS_WITHIN).await.map(drop)
     }
 

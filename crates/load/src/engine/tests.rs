@@ -91,8 +91,8 @@ async fn the_failover_probe_slows_down_while_writes_are_held_up() {
     let (engine, history, _folder) = engine_at(&[&endpoint], KeyspacePlan { shared: 0, cas: 0 });
     FailoverProbe::start(engine, vec![0]).acknowledged(Duration::from_secs(2)).await;
     // The probe sends 50 writes until the first one times out, and then 10 per second.
-    let asked = history.try_iter().count();
-    assert!((10..80).contains(&asked), "{asked}");
+    let requests = history.try_iter().count();
+    assert!((10..80).contains(&requests), "{requests}");
 }
 
 #[tokio::test]
@@ -146,12 +146,12 @@ async fn only_a_load_with_fresh_connections_opens_one_for_each_request() {
         tokio::time::sleep(Duration::from_millis(500)).await;
         running.stop();
         drained(&engine).await;
-        let asked = history.try_iter().count();
+        let requests = history.try_iter().count();
         let opened = server.connections();
-        assert!(asked > 10, "only {asked}");
+        assert!(requests > 10, "only {requests}");
         match connections {
-            Connections::Fresh => assert_eq!(opened, asked),
-            Connections::Kept => assert!(opened < asked, "{opened} of {asked}"),
+            Connections::Fresh => assert_eq!(opened, requests),
+            Connections::Kept => assert!(opened < requests, "{opened} of {requests}"),
         }
     }
 }

@@ -82,13 +82,13 @@ impl IsolationProbe {
             Verb::DeleteMetadata => ("DELETE", made("metadata"), Value::Null),
         };
         let body = if body.is_null() { Bytes::new() } else { body.to_string().into() };
-        let mut asked = request(method, &path, token, body);
+        let mut probe_request = request(method, &path, token, body);
         if probe.verb == Verb::Patch {
             // The server would reject any other content type before it checks the policy.
             let merge = HeaderValue::from_static("application/merge-patch+json");
-            asked.headers_mut().insert(CONTENT_TYPE, merge);
+            probe_request.headers_mut().insert(CONTENT_TYPE, merge);
         }
-        asked
+        probe_request
     }
 }
 
@@ -155,9 +155,9 @@ mod tests {
     fn path_and_operation_give_the_verb() {
         let probes = probes();
         for probe in probes.probes.iter().filter(|probe| probe.verb > Verb::ReadMetadata) {
-            let asked = probes.request(*probe);
-            let operation = if asked.method() == "DELETE" { "delete" } else { "update" };
-            let path = asked.uri().path().trim_start_matches("/v1/");
+            let request = probes.request(*probe);
+            let operation = if request.method() == "DELETE" { "delete" } else { "update" };
+            let path = request.uri().path().trim_start_matches("/v1/");
             assert_eq!(verb_of_probe("secret", path, operation), Some(probe.verb), "{probe}: {path}");
         }
         assert_eq!(verb_of_probe("secret", "secret/data/tenants/a/vq-7", "delete"), None);
@@ -167,9 +167,9 @@ mod tests {
     fn requests_that_change_something_avoid_the_secrets_of_the_load() {
         let probes = probes();
         for probe in &probes.probes {
-            let asked = probes.request(*probe);
-            let reads = matches!(asked.method().as_str(), "GET" | "LIST");
-            let path = asked.uri().path();
+            let request = probes.request(*probe);
+            let reads = matches!(request.method().as_str(), "GET" | "LIST");
+            let path = request.uri().path();
             assert!(reads || path.contains("/exchanges/vq-probe"), "{probe}: {path}");
             let owner = if probe.owner == 1 { "/tenants/a/" } else { "/tenants/b/" };
             assert!(path.contains(owner), "{probe}: {path}");

@@ -25,8 +25,8 @@ impl WorkloadDriver for Kv2Remove {
         let key = (draw % u64::from(self.keys.shared().end)) as u32;
         let token = Some(self.keys.writer_token(key));
         if self.how == Workload::Kv2Delete {
-            let asked = request("DELETE", &self.keys.data_path(key), token, Bytes::new());
-            let response = client.send(asked, deadline).await;
+            let deletion = request("DELETE", &self.keys.data_path(key), token, Bytes::new());
+            let response = client.send(deletion, deadline).await;
             return Some(concluded(response).with_key(key));
         }
         let began = Instant::now();

@@ -85,10 +85,10 @@ async fn is_new(node: &Node, out: &Path) -> Result<(), ComposeError> {
     let id = node.id.clone();
     let url = node.endpoint.url.clone();
     let client = Client::new(&node.endpoint).map_err(BootstrapError::from)?.for_polling();
-    let asked = wait_until("the node answers", LISTEN_WITHIN, EVERY, || async {
+    let listening = wait_until("the node answers", LISTEN_WITHIN, EVERY, || async {
         client.get("sys/init").await.map_err(|error| error.to_string())
     });
-    match asked.await {
+    match listening.await {
         Ok(response) if response.body["initialized"] == false => Ok(()),
         Ok(_) => Err(ComposeError::Initialised { node: id, url }),
         Err(error) => Err(ComposeError::NotUp { node: id, url, why: error.to_string(), out: out.to_owned() }),

@@ -156,7 +156,7 @@ mod tests {
         std::fs::set_permissions(&exe, std::fs::Permissions::from_mode(0o755)).unwrap();
         let folder = UpFolder::at(&root.path().join("up"), "play").unwrap();
         let stop = Stop::default();
-        let asking = std::thread::spawn({
+        let watcher = std::thread::spawn({
             let stop = stop.clone();
             let pid = pid.clone();
             move || {
@@ -169,7 +169,7 @@ mod tests {
             }
         });
         let error = detach(&exe, &folder, &request(), &stop).unwrap_err();
-        asking.join().unwrap();
+        watcher.join().unwrap();
         assert!(matches!(error, UpError::Interrupted), "{error}");
         assert!(!folder.root().exists());
         let pid = std::fs::read_to_string(&pid).unwrap();

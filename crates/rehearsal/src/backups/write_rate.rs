@@ -11,7 +11,7 @@ const PROGRESS_EVERY: Duration = Duration::from_secs(10);
 /// Parts of paths that are sent as writes and store nothing.
 const ONLY_COMPUTE: [&str; 10] =
     ["encrypt", "decrypt", "rewrap", "datakey", "sign", "verify", "hmac", "hash", "random", "cmac"];
-const ONLY_ASK: [&str; 5] = ["lookup", "capabilities", "audit-hash", "tools", "introspect"];
+const ONLY_QUERY: [&str; 5] = ["lookup", "capabilities", "audit-hash", "tools", "introspect"];
 
 #[derive(Clone, Copy, Debug, PartialEq, Serialize, Deserialize)]
 pub struct LoggedWrites {
@@ -62,7 +62,7 @@ fn is_write(request: &Request) -> bool {
             !has_part(&|part| ONLY_COMPUTE.contains(&part))
         }
         Operation::Create | Operation::Update => {
-            !has_part(&|part| ONLY_ASK.iter().any(|word| part.starts_with(word)))
+            !has_part(&|part| ONLY_QUERY.iter().any(|word| part.starts_with(word)))
         }
         Operation::Patch | Operation::Delete => true,
         // Dynamic credentials get a lease.

@@ -12,7 +12,7 @@ use vaultquake_model::{Inventory, ResourceKind};
 /// Enough to notice a broken mount, and few enough to read each of them often.
 const SECRETS_MAX: usize = 200;
 const EVERY: Duration = Duration::from_millis(50);
-const ANSWERS_WITHIN: Duration = Duration::from_secs(5);
+const RESPONDS_WITHIN: Duration = Duration::from_secs(5);
 
 /// What the reads gave so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -43,7 +43,7 @@ impl Reading {
             async move {
                 for ((path, digest), client) in secrets.iter().cycle().zip(clients.iter().cycle()) {
                     tokio::time::sleep(EVERY).await;
-                    let read = tokio::time::timeout(ANSWERS_WITHIN, digest_at(client, &options, path)).await;
+                    let read = tokio::time::timeout(RESPONDS_WITHIN, digest_at(client, &options, path)).await;
                     let mut seen = seen.lock().unwrap();
                     match read {
                         Ok(Some(now)) if now == *digest => seen.same += 1,

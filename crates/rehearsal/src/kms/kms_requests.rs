@@ -137,13 +137,13 @@ impl Kms {
             Err(error) => Err(error.into()),
         };
         let address = &self.remote.address;
-        let asked = operation.words();
+        let action = operation.words();
         let (status, reason) = match sent {
             Ok(response) if response.status().is_success() => return Ok(response.into_body()),
             Ok(response) => {
                 let status = response.status().as_u16();
                 let error = self.error_of(response.body());
-                (Some(status), format!("the KMS at {address} does not {asked}: status {status}: {error}"))
+                (Some(status), format!("the KMS at {address} does not {action}: status {status}: {error}"))
             }
             Err(reason) => (None, format!("the KMS at {address} cannot be reached: {reason}")),
         };

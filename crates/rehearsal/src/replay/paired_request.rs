@@ -58,10 +58,12 @@ impl Sides<'_> {
         };
         let mut is_permitted_after = false;
         if Pair::needs_permission(&before, &after) {
-            let asked =
+            let capability_response =
                 send(self.new, client, new_token, &Request::bare(Operation::Capabilities, &request.path))
                     .await;
-            let held = asked.map(|asked| capabilities(&asked.body["data"])).unwrap_or_default();
+            let held = capability_response
+                .map(|capability_response| capabilities(&capability_response.body["data"]))
+                .unwrap_or_default();
             let needed: &[&str] = match request.operation {
                 Operation::Read => &["`read`"],
                 Operation::Update => &["`create`", "`update`"],

@@ -42,7 +42,7 @@ pub(crate) fn gives_up(error: &str) -> bool {
     GIVES_UP.iter().any(|phrase| error.contains(phrase))
 }
 
-pub(crate) fn trouble_of_machine(log: &str) -> Option<&'static str> {
+pub(crate) fn machine_error(log: &str) -> Option<&'static str> {
     OF_THE_MACHINE.into_iter().find(|phrase| log.contains(phrase))
 }
 
@@ -77,7 +77,7 @@ pub(crate) async fn unless_refused<T>(
     };
     // A request fails before the crash behind it is noticed.
     let error = tokio::time::timeout(LOOK_EVERY, first_end(cluster)).await.map_or(error, Into::into);
-    Err(match logs().find_map(|log| trouble_of_machine(&log)) {
+    Err(match logs().find_map(|log| machine_error(&log)) {
         Some(trouble) => format!("this machine let a server down, which logged `{trouble}`").into(),
         None => refused().unwrap_or(error),
     })

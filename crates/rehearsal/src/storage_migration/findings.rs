@@ -2,7 +2,7 @@
 
 use crate::backups::folder_of;
 use crate::old_store::Entries;
-use crate::restore_drill::refusal::{classify, gives_up, trouble_of_machine};
+use crate::restore_drill::refusal::{classify, gives_up, machine_error};
 use crate::restore_drill::verdict_of_checks;
 use crate::restore_drill::wording::{check, entries, first_sentence, time};
 use std::collections::BTreeSet;
@@ -42,7 +42,7 @@ pub(super) struct Setback {
 
 impl Setback {
     fn new(is_the_servers: bool, reason: &str) -> Self {
-        let fails = is_the_servers && trouble_of_machine(reason).is_none();
+        let fails = is_the_servers && machine_error(reason).is_none();
         let reason = classify(reason.trim_end_matches('.')).reason;
         Self { verdict: if fails { Verdict::Fail } else { Verdict::Inconclusive }, reason }
     }
@@ -58,7 +58,7 @@ impl Setback {
 
     /// From the last output of `operator migrate`.
     pub fn of_command(output: &str) -> Self {
-        if let Some(trouble) = trouble_of_machine(output) {
+        if let Some(trouble) = machine_error(output) {
             return Self::new(false, trouble);
         }
         let line = output.lines().rfind(|line| line.starts_with("Error ") || line.starts_with("panic: "));

@@ -25,7 +25,7 @@ const MONTH_DAYS: u64 = 30;
 const LOG_AGE_MAX: SignedDuration = SignedDuration::from_hours(7 * 24);
 
 /// What puts an edit into one list.
-struct Grounds<'g> {
+struct Evidence<'g> {
     kind: ImpactKind,
     differences: Vec<&'g Difference>,
     impacts: Vec<&'g Impact>,
@@ -70,8 +70,8 @@ pub(super) fn judge(
         if impacts.iter().any(|impact| impact.kind == Unused) {
             impacts.extend(&log_uncertainty);
         }
-        let mut grounds = Grounds::by_list(&open, &impacts);
-        let mut row = row(edit, &grounds, is_unused, names);
+        let mut evidence = Evidence::by_list(&open, &impacts);
+        let mut row = row(edit, &evidence, is_unused, names);
         if row.verdict == Pass && (gains || loses && !is_unused) {
             row.outcome = "accepted".to_owned();
             row.reason = "You accepted the responses that differ.".to_owned();
@@ -82,18 +82,18 @@ pub(super) fn judge(
             row.verdict = Pass;
             row.outcome = "accepted".to_owned();
             row.accepted = Some(if names.are_hidden() { "…" } else { reason }.to_owned());
-            grounds.clear();
+            evidence.clear();
         }
         let of_impacts = impacts.iter().flat_map(|impact| &impact.clients).map(|(_, times)| *times);
         let times: u64 = of_impacts.chain(open.iter().map(|found| found.times)).sum();
-        rows.push((Reverse((row.verdict, times)), row, edit, grounds));
+        rows.push((Reverse((row.verdict, times)), row, edit, evidence));
     }
     rows.sort_by_key(|(order, ..)| *order);
-    for (_, row, edit, grounds) in rows.iter().filter(|(_, row, ..)| row.verdict != Pass) {
+    for (_, row, edit, evidence) in rows.iter().filter(|(_, row, ..)| row.verdict != Pass) {
         let path = edit.path.clone() + &fingerprint(edit);
-        for grounds in grounds {
+        for of_list in evidence {
             let accepted_by = if names.are_hidden() { &row.path } else { &path };
-            found.add_consequence(grounds.kind, grounds.consequence(edit, accepted_by, names));
+            found.add_consequence(of_list.kind, of_list.consequence(edit, accepted_by, names));
         }
         found.to_accept.push((Accepted::Change { path }, row.title.clone()));
     }
@@ -127,7 +127,7 @@ fn log_uncertainty(facts: &ClientFacts, days: u64, taken_at: Timestamp) -> Optio
     Some(Impact::new(Undecided, uncertainty))
 }
 
-impl<'g> Grounds<'g> {
+impl<'g> Evidence<'g> {
     fn by_list(open: &[&'g Difference], impacts: &[&'g Impact]) -> Vec<Self> {
         let of = |kind, effect, kinds: &[ImpactKind]| Self {
             kind,
@@ -141,7 +141,7 @@ impl<'g> Grounds<'g> {
             of(Gained, Some(Effect::Gained), &[Gained]),
             of(uncertainty, None, &[Undecided, MayGain, Unused]),
         ];
-        all.retain(|grounds| !grounds.differences.is_empty() || !grounds.impacts.is_empty());
+        all.retain(|evidence| !evidence.differences.is_empty() || !evidence.impacts.is_empty());
         all
     }
 
@@ -186,15 +186,15 @@ impl<'g> Grounds<'g> {
     }
 }
 
-fn row(edit: &Edit, grounds: &[Grounds], is_unused: bool, names: &Names) -> EditRow {
+fn row(edit: &Edit, evidence: &[Evidence], is_unused: bool, names: &Names) -> EditRow {
     let all: Vec<_> = edit.impacts.iter().filter(|impact| !is_unused || impact.kind != Tried).collect();
     let has = |kinds: &[ImpactKind]| all.iter().any(|impact| kinds.contains(&impact.kind));
     let passed = |outcome: &str| (Pass, outcome.to_owned(), sentences(&all, names));
-    let (verdict, outcome, reason) = match grounds.first() {
+    let (verdict, outcome, reason) = match evidence.first() {
         Some(first) => (
             if matches!(first.kind, Lost | Gained) { Fail } else { Inconclusive },
-            grounds.iter().map(Grounds::list).collect::<Vec<_>>().join(", "),
-            grounds.iter().map(|grounds| grounds.reason(names)).collect::<Vec<_>>().join(" "),
+            evidence.iter().map(Evidence::list).collect::<Vec<_>>().join(", "),
+            evidence.iter().map(|of_list| of_list.reason(names)).collect::<Vec<_>>().join(" "),
         ),
         None if has(&[Lost, Gained, Undecided, MayGain]) => passed("accepted"),
         None if edit.is_part && is_unused => passed("part of a grant"),

@@ -100,7 +100,7 @@ impl Observation {
         }
     }
 
-    pub fn doubted(mut self, guess: Option<&str>) -> Self {
+    pub fn made_uncertain(mut self, guess: Option<&str>) -> Self {
         guess.into_iter().for_each(|guess| self.location.mark_uncertain(guess));
         self
     }

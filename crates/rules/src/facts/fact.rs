@@ -61,7 +61,7 @@ impl<T> Fact<T> {
     }
 
     /// Turns what was read into a guess.
-    pub fn doubted(self, reason: &str) -> Self {
+    pub fn made_uncertain(self, reason: &str) -> Self {
         match self {
             Self::Read(value, location) => Self::Guessed(value, format!("{location} says so, but {reason}")),
             other => other,

@@ -1,7 +1,7 @@
 //! Queries the nodes for the scenario's assertions, and writes each new response to the journal.
 
 use super::execute::{client_for, listing};
-use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
+use super::{AGAIN_AFTER, ActionContext, RESPONSE_WITHIN};
 use reqwest::Method;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::backend::Node;
@@ -12,14 +12,14 @@ impl ActionContext {
     /// Queries all nodes at the same time, each until it responds as expected or the time for it is over. At
     /// the end of the run each is queried once.
     pub async fn ask(&self, expectations: &[Assertion], at_end: bool) {
-        let mut asked = Vec::new();
+        let mut queries = Vec::new();
         for (number, expectation) in expectations.iter().enumerate() {
             for index in self.all_of(&expectation.on).await {
                 let node = &self.context.cluster.nodes()[index];
-                asked.push(self.check_node(number, expectation, node, at_end));
+                queries.push(self.check_node(number, expectation, node, at_end));
             }
         }
-        join_all(asked).await;
+        join_all(queries).await;
     }
 
     async fn all_of(&self, whom: &NodeSelector) -> Vec<usize> {
@@ -70,7 +70,7 @@ impl ActionContext {
         }
     }
 
-    /// Sends one request and adds what came to `answer`.
+    /// Sends one request and adds its outcome to `response`.
     async fn answer(&self, expectation: &Assertion, node: &Node, response: NodeAnswered) -> NodeAnswered {
         let without =
             |reason: &str| NodeAnswered { unanswered: Some(self.unsecret.clean(reason)), ..response.clone() };
@@ -83,7 +83,7 @@ impl ActionContext {
         };
         let path = self.names.fill(&expectation.path);
         let path = if expectation.list { listing(&path) } else { path };
-        match tokio::time::timeout(ANSWERED_WITHIN, client.call(Method::GET, &path, None)).await {
+        match tokio::time::timeout(RESPONSE_WITHIN, client.call(Method::GET, &path, None)).await {
             Ok(Ok(came))
                 if came.status == 429
                     && expectation.status != Some(429)
@@ -98,7 +98,7 @@ impl ActionContext {
                 ..response
             },
             Ok(Err(error)) => without(&error.to_string()),
-            Err(_) => without(&format!("none within {} s", ANSWERED_WITHIN.as_secs())),
+            Err(_) => without(&format!("none within {} s", RESPONSE_WITHIN.as_secs())),
         }
     }
 }
@@ -115,10 +115,10 @@ mod tests {
 
     #[tokio::test]
     async fn every_node_is_asked_until_it_answers_as_expected() {
-        let mut asked = 0;
+        let mut requests = 0;
         let late = Scripted::start(move |_, _| {
-            asked += 1;
-            Some(if asked < 3 {
+            requests += 1;
+            Some(if requests < 3 {
                 (404, json!({ "errors": [] }))
             } else {
                 (200, json!({ "data": { "ttl": 60 } }))

@@ -1,7 +1,7 @@
 //! Does one action of the timeline, again if the scenario allows it, and writes the intent and the response
 //! to the journal.
 
-use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
+use super::{AGAIN_AFTER, ActionContext, RESPONSE_WITHIN};
 use crate::snapshot::{self, SNAPSHOT};
 use reqwest::Method;
 use serde_json::{Value, json};
@@ -81,7 +81,7 @@ impl ActionContext {
     ) -> ActionEnded {
         let within = match action.deed {
             ActionKind::Snapshot { .. } | ActionKind::Restore { .. } => SNAPSHOT_WITHIN,
-            _ => timeout.unwrap_or(ANSWERED_WITHIN),
+            _ => timeout.unwrap_or(RESPONSE_WITHIN),
         };
         let refusals = node.endpoint.quota_refusals();
         let answered = tokio::time::timeout(within, self.request(action, node, token, timeout)).await;
@@ -111,7 +111,7 @@ impl ActionContext {
     ) -> Result<(Response, Option<String>)> {
         // The caller's deadline comes first.
         let client =
-            client_for(node, token, action.status)?.with_timeout(timeout.map(|time| time + ANSWERED_WITHIN));
+            client_for(node, token, action.status)?.with_timeout(timeout.map(|time| time + RESPONSE_WITHIN));
         let fill = |path: &str| self.names.fill(path);
         let response = match &action.deed {
             ActionKind::Read { path } => client.call(Method::GET, &fill(path), None).await,
@@ -190,13 +190,13 @@ mod tests {
 
     #[tokio::test]
     async fn an_action_is_repeated_until_it_succeeds_and_its_answer_is_recorded() {
-        let mut asked = 0;
+        let mut requests = 0;
         let node = Scripted::start(move |what, body| {
             assert_eq!((what, &body["at"]), ("POST kv/a", &json!("vq-x")));
-            asked += 1;
+            requests += 1;
             let errors =
                 json!({ "errors": ["not yet: s.0123456789abcdefghijklm"], "data": { "key": "hidden" } });
-            Some(if asked < 3 { (503, errors) } else { (200, json!({ "warnings": ["old"] })) })
+            Some(if requests < 3 { (503, errors) } else { (200, json!({ "warnings": ["old"] })) })
         })
         .await;
         let (context, folder) = context(&[&node], None);

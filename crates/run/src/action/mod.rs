@@ -33,7 +33,7 @@ use vaultquake_model::{Actor, NodeSelector, Role};
 /// Enough for several polls, but not for an election.
 const FOUND_WITHIN: Duration = Duration::from_secs(1);
 /// The deadline of one request.
-const ANSWERED_WITHIN: Duration = Duration::from_secs(10);
+const RESPONSE_WITHIN: Duration = Duration::from_secs(10);
 /// The pause before the next attempt.
 const AGAIN_AFTER: Duration = Duration::from_millis(100);
 

@@ -230,7 +230,7 @@ impl RunningPath {
             join_all(self.pods.0.iter().map(|pods| pods.end_starts())),
         );
         for balancer in &mut self.balancers {
-            if let Some(reason) = balancer.process.why_ended() {
+            if let Some(reason) = balancer.process.exit_description() {
                 journal.write(Event::HarnessError { reason: format!("a load balancer failed: {reason}") });
             }
         }

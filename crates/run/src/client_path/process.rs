@@ -59,7 +59,7 @@ impl Process {
         self.child.ended()
     }
 
-    pub fn why_ended(&mut self) -> Option<String> {
+    pub fn exit_description(&mut self) -> Option<String> {
         self.ended().map(|how| self.explain(&format!("it ended with {how}")))
     }
 

@@ -117,7 +117,7 @@ impl Watch {
         }
         let began = Instant::now();
         while !self.has_begun() {
-            let what = match (self.exit(), self.why_unwatched()) {
+            let what = match (self.exit(), self.unwatched_reason()) {
                 (_, Some(reason)) => return Err(reason.into()),
                 (Some(how), _) => format!("it ended with {how}"),
                 _ if began.elapsed() >= DELIVERS_WITHIN => {
@@ -144,7 +144,7 @@ impl Watch {
 
     /// Whether it runs, but has not yet delivered a value that was written from `from_ms` on.
     pub fn is_awaited(&self, from_ms: f64) -> bool {
-        let is_watched = self.why_unwatched().is_none();
+        let is_watched = self.unwatched_reason().is_none();
         let seen = self.seen.lock().unwrap();
         let first = seen.acknowledged.iter().find(|(_, sent_ms)| *sent_ms >= from_ms);
         let runs = !seen.has_exited || matches!(self.subject, Subject::Process { restarts: true, .. });
@@ -175,7 +175,7 @@ impl Watch {
         }
         let silence =
             if is_silent { Some("the files in its pod could no longer be read".to_owned()) } else { None };
-        let seen = match self.why_unwatched().or(silence) {
+        let seen = match self.unwatched_reason().or(silence) {
             Some(reason) => ClientSeen::Unwatched { reason },
             None => ClientSeen::Watched { awaited_ms, token_valid, errors: self.errors() },
         };
@@ -299,7 +299,7 @@ impl Watch {
         }
     }
 
-    fn why_unwatched(&self) -> Option<String> {
+    fn unwatched_reason(&self) -> Option<String> {
         let Subject::Pod(pods) = &self.subject else { return None };
         pods.first_pod.state().lost.clone()
     }

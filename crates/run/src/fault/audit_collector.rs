@@ -21,13 +21,13 @@ const FILLS_WITHIN: Duration = Duration::from_secs(15);
 /// by default.
 const KEPT_WAITING: Duration = Duration::from_secs(1);
 /// Long enough to fill the collector's buffer and then the server's.
-const ASKED_WHILE_IT_HANGS: Duration = Duration::from_secs(10);
-const ASKED_WHILE_GONE: Duration = Duration::from_secs(2);
-const ASKED_EVERY: Duration = Duration::from_millis(50);
+const REQUESTS_WHILE_IT_HANGS: Duration = Duration::from_secs(10);
+const REQUESTS_WHILE_GONE: Duration = Duration::from_secs(2);
+const REQUEST_EVERY: Duration = Duration::from_millis(50);
 /// Requests that were held up are answered first.
 const ARRIVES_WITHIN: Duration = Duration::from_secs(30);
 /// The server sends an entry before it responds to the request.
-const BEHIND_ITS_ANSWER: Duration = Duration::from_secs(1);
+const AFTER_THE_RESPONSE: Duration = Duration::from_secs(1);
 /// Every server responds to this request, and audits it.
 const AUDITED: &str = "auth/token/lookup-self";
 
@@ -46,8 +46,8 @@ impl CollectorOutage {
     async fn begin(&self, context: &FaultContext) -> Result<Applied, FaultError> {
         let collector = collector(context)?;
         let ((at, evidence), asked_for) = match self {
-            CollectorOutage::Hanging => (collector.hang(FILLS_WITHIN).await?, ASKED_WHILE_IT_HANGS),
-            CollectorOutage::Gone => (collector.leave().await?, ASKED_WHILE_GONE),
+            CollectorOutage::Hanging => (collector.hang(FILLS_WITHIN).await?, REQUESTS_WHILE_IT_HANGS),
+            CollectorOutage::Gone => (collector.leave().await?, REQUESTS_WHILE_GONE),
         };
         let evidence = format!("{evidence}; {}", leader_reaction(context, asked_for).await?);
         Ok(Applied { at_ms: context.journal.ms_of(at), evidence })
@@ -102,7 +102,7 @@ async fn leader_reaction(context: &FaultContext, asked_for: Duration) -> Result<
         if began.elapsed() >= asked_for {
             break;
         }
-        tokio::time::sleep(ASKED_EVERY).await;
+        tokio::time::sleep(REQUEST_EVERY).await;
     }
     let seconds = asked_for.as_secs_f64();
     Ok(match refused {
@@ -129,7 +129,7 @@ async fn wait_for_entries(
         wait_until(&what, within, EVERY, || async {
             let response = client.get(AUDITED).await?;
             let id = response.body["request_id"].as_str().ok_or("the answer has no request id")?;
-            if collector.has(id, BEHIND_ITS_ANSWER).await {
+            if collector.has(id, AFTER_THE_RESPONSE).await {
                 Ok(())
             } else {
                 Err(format!("{node} answered, but no audit entry arrived"))
@@ -171,12 +171,12 @@ mod tests {
         let collector = Collector::reserve().unwrap();
         collector.open_at(Ipv4Addr::LOCALHOST).unwrap();
         let collector = Arc::new(collector);
-        let asked = Arc::new(Mutex::new(0));
-        let counted = asked.clone();
+        let requests = Arc::new(Mutex::new(0));
+        let counted = requests.clone();
         let node = Scripted::start(move |_, _| {
-            let mut asked = counted.lock().unwrap();
-            *asked += 1;
-            Some((200, json!({ "request_id": format!("r{asked}") })))
+            let mut requests = counted.lock().unwrap();
+            *requests += 1;
+            Some((200, json!({ "request_id": format!("r{requests}") })))
         })
         .await;
         let (context, _folder) = with_collector(&[&node], collector.clone());
@@ -190,7 +190,7 @@ mod tests {
         let reason = wait_for_entries(&context, &collector, short).await.unwrap_err().to_string();
         assert!(reason.contains("through n1 arrives"), "{reason}");
         // This entry belongs to the next request.
-        let next = *asked.lock().unwrap() + 1;
+        let next = *requests.lock().unwrap() + 1;
         device.write_all(format!("{{\"request\":{{\"id\":\"r{next}\"}}}}\n").as_bytes()).await.unwrap();
         let seen = wait_for_entries(&context, &collector, Duration::from_secs(5)).await.unwrap();
         assert!(seen.contains("through n1 arrived"), "{seen}");

@@ -163,8 +163,8 @@ impl FaultContext {
         let client = self.client(node)?;
         let started = Instant::now();
         loop {
-            let asked = tokio::time::timeout(OPENS_WITHIN, client.get("sys/seal-status")).await;
-            let status = asked.ok().and_then(Result::ok).map(|response| response.body).unwrap_or_default();
+            let outcome = tokio::time::timeout(OPENS_WITHIN, client.get("sys/seal-status")).await;
+            let status = outcome.ok().and_then(Result::ok).map(|response| response.body).unwrap_or_default();
             if status["sealed"] == false {
                 return Ok(Look::Open);
             }
@@ -213,10 +213,10 @@ mod tests {
 
     #[tokio::test]
     async fn a_node_with_auto_unseal_gets_no_unseal_request() {
-        let mut asked = 0;
+        let mut requests = 0;
         let node = Scripted::start(move |_, _| {
-            asked += 1;
-            Some((200, json!({ "sealed": asked < 3 })))
+            requests += 1;
+            Some((200, json!({ "sealed": requests < 3 })))
         })
         .await;
         let (mut context, folder) = context(&[&node], Some(Ok("process 7 answers".into())));

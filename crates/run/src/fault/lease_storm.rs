@@ -298,8 +298,8 @@ impl LoginStorm {
             async move {
                 for turn in number as usize.. {
                     let client = &nodes.clients[turn % nodes.clients.len()];
-                    let asked = client.call(Method::POST, &path, Some(&body));
-                    if let Ok(Ok(response)) = timeout(RESPONSE_WITHIN, asked).await
+                    let request = client.call(Method::POST, &path, Some(&body));
+                    if let Ok(Ok(response)) = timeout(RESPONSE_WITHIN, request).await
                         && response.is_success()
                     {
                         return true;

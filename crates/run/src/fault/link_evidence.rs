@@ -60,40 +60,40 @@ pub fn shows(map: &LinkMap, before: &Observations, seen: &Observations) -> Resul
     let mut narrow = false;
     for (way, observation) in seen {
         let (from, to) = way;
-        let asked = requested_impairment(map, way);
+        let requested = requested_impairment(map, way);
         let LinkSighting { sent, arrived, .. } = *observation;
         let wrong = |reason: String| Err(format!("from {from} to {to}: {reason}").into());
         if sent == 0 {
             return wrong("no probe packet could be sent".into());
         }
-        if asked.cut.is_some() {
+        if requested.cut.is_some() {
             if arrived > 0 {
                 return wrong(format!("{arrived} of {sent} packets arrived, although it is cut"));
             }
             cut.add(observation);
             continue;
         }
-        let may_lose = asked.loss > 0.0 || asked.bytes_per_s.is_some();
+        let may_lose = requested.loss > 0.0 || requested.bytes_per_s.is_some();
         if arrived < sent && (!may_lose || arrived == 0) {
             return wrong(format!("only {arrived} of {sent} packets arrived"));
         }
-        if asked.is_none() {
+        if requested.is_none() {
             open.add(observation);
         }
-        if asked.loss > 0.0 {
-            loss = asked.loss;
+        if requested.loss > 0.0 {
+            loss = requested.loss;
             lossy.add(observation);
         }
-        narrow |= asked.bytes_per_s.is_some();
-        if !asked.delay.0.is_zero() {
+        narrow |= requested.bytes_per_s.is_some();
+        if !requested.delay.0.is_zero() {
             let (Some(now), Some(then)) = (delay_ms(observation), before.get(way).and_then(delay_ms)) else {
                 return wrong("no delay could be measured".into());
             };
             let added_ms = now.median - then.median;
-            let asked_ms = asked.delay.as_ms();
-            let slack_ms = asked.spread.as_ms() + DELAY_SLACK_MS.max(asked_ms * DELAY_SHARE);
+            let asked_ms = requested.delay.as_ms();
+            let slack_ms = requested.spread.as_ms() + DELAY_SLACK_MS.max(asked_ms * DELAY_SHARE);
             // A queue in front of a link with limited bandwidth may add more.
-            let too_late = asked.bytes_per_s.is_none() && added_ms > asked_ms + slack_ms;
+            let too_late = requested.bytes_per_s.is_none() && added_ms > asked_ms + slack_ms;
             if added_ms < asked_ms - slack_ms || too_late {
                 return wrong(format!("packets arrived {added_ms:.1} ms later, not {asked_ms:.0} ms"));
             }

@@ -218,9 +218,9 @@ pub(super) async fn replace(
     let keys = context.keys();
     let leader =
         Leader { address: &leader.endpoint.url, ca_text: ca_text.as_deref(), access: &keys, operator };
-    let (_, asked, joined) = join_as(suffrage, node, leader, JOINS_WITHIN).await?;
+    let (_, requested_at, joined) = join_as(suffrage, node, leader, JOINS_WITHIN).await?;
     let member = suffrage.name();
-    let joined_ms = (joined - asked).as_millis();
+    let joined_ms = (joined - requested_at).as_millis();
     let serves = context.serves_again(id).await?;
     let took_ms = began.elapsed().as_millis();
     Ok(format!(

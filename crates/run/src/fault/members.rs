@@ -42,11 +42,11 @@ impl NodeFault for Join {
             Ok(join_within(node, &leader.endpoint.url, ca.as_deref(), &keys, &operator, context.back_within)
                 .await?)
         };
-        let (_, asked, voter) = match self.0 {
+        let (_, requested_at, voter) = match self.0 {
             Some(_) => context.or_record_not_back(id, joining).await?,
             None => joining.await?,
         };
-        let requested_ms = journal.ms_of(asked);
+        let requested_ms = journal.ms_of(requested_at);
         let voter_ms = journal.ms_of(voter);
         journal.write(Event::NodeJoined { node: id.clone(), requested_ms, voter_ms });
         let serves = context.serves_again(id).await?;

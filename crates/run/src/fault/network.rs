@@ -361,9 +361,9 @@ mod tests {
         let seen = disturbed(&journal(&folder));
         assert_eq!(seen[..4], [true, false, true, false]);
         assert_eq!(seen.last(), Some(&false));
-        let asked = links.asked.lock().unwrap().len();
+        let changes = links.asked.lock().unwrap().len();
         tokio::time::sleep(Duration::from_millis(200)).await;
-        assert_eq!(links.asked.lock().unwrap().len(), asked, "it went on after the heal");
+        assert_eq!(links.asked.lock().unwrap().len(), changes, "it went on after the heal");
     }
 
     #[tokio::test]

@@ -8,7 +8,7 @@ use vaultquake_model::{NodeId, Role};
 
 pub struct Pause;
 
-const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+const RESPONDS_WITHIN: Duration = Duration::from_secs(30);
 
 impl NodeFault for Pause {
     fn needs(&self) -> &'static [Ability] {
@@ -25,7 +25,7 @@ impl NodeFault for Pause {
         }
         let resumed = context.cluster.signal(node, Signal::Resume).await?;
         let responses = |role| role != Role::Unreachable;
-        let answering = context.wait_for_role(node, ANSWERS_WITHIN, "answering", responses);
+        let answering = context.wait_for_role(node, RESPONDS_WITHIN, "answering", responses);
         let seen = context.or_record_not_back(node, answering).await?;
         Ok(format!("{}; {seen}", resumed.evidence))
     }

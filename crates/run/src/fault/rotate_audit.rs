@@ -183,9 +183,9 @@ async fn grows(context: &FaultContext, node: &NodeId, file: &Path) -> Result<Str
     let client = context.operator(node)?;
     let what = format!("{node} writes to a new {}", name(file));
     let grown = wait_until(&what, REOPENED_WITHIN, EVERY, || async {
-        let asked = client.get("auth/token/lookup-self").await;
+        let response = client.get("auth/token/lookup-self").await;
         match fs::metadata(file).await {
-            Ok(about) if about.len() > 0 && asked.is_ok() => Ok(about.len()),
+            Ok(about) if about.len() > 0 && response.is_ok() => Ok(about.len()),
             Ok(about) => Err(format!("it has {} bytes", about.len())),
             Err(error) => Err(error.to_string()),
         }

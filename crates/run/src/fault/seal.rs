@@ -92,13 +92,13 @@ mod tests {
 
     #[tokio::test]
     async fn a_standby_that_rejects_the_request_is_restarted_and_stays_sealed() {
-        let mut asked = 0;
+        let mut requests = 0;
         let node = Scripted::start(move |what, _| {
             let refusal = "vault cannot seal when in standby mode; please restart instead";
-            asked += 1;
+            requests += 1;
             Some(match what {
                 "PUT sys/seal" => (500, json!({ "errors": [refusal] })),
-                _ => (200, json!({ "sealed": asked > 1 })),
+                _ => (200, json!({ "sealed": requests > 1 })),
             })
         })
         .await;

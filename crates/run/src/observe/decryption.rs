@@ -33,13 +33,13 @@ pub async fn decrypt_everywhere(
     journal: &Journal,
 ) {
     let of_node = nodes.iter().zip(clients).map(|(node, client)| {
-        let asking = Asking { node: &node.id, client, mount, engine, token, journal };
-        async move { asking.decrypt_all().await }
+        let decryptor = Decryptor { node: &node.id, client, mount, engine, token, journal };
+        async move { decryptor.decrypt_all().await }
     });
     join_all(of_node).await;
 }
 
-struct Asking<'a> {
+struct Decryptor<'a> {
     node: &'a NodeId,
     client: &'a LoadClient,
     mount: &'a TransitMount,
@@ -72,7 +72,7 @@ struct Refused {
     errors: Vec<String>,
 }
 
-impl Asking<'_> {
+impl Decryptor<'_> {
     async fn decrypt_all(&self) {
         let mut unanswered = 0;
         for part in self.engine.ciphertexts.in_parts() {

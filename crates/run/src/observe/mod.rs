@@ -75,7 +75,7 @@ pub struct Observers {
     control: control_probe::ControlProbe,
     journal: Journal,
     /// For the observers that query the nodes, so that nothing in this program delays them.
-    _asking: DedicatedRuntime,
+    _runtime: DedicatedRuntime,
 }
 
 impl Observers {
@@ -89,7 +89,7 @@ impl Observers {
         database: Option<Arc<Database>>,
     ) -> Result<Self, rustls::Error> {
         let mut tasks = JoinSet::new();
-        let asking = DedicatedRuntime::start("observers").expect("a thread can be started");
+        let runtime = DedicatedRuntime::start("observers").expect("a thread can be started");
         let mut clients = Vec::new();
         for (index, node) in cluster.nodes().iter().enumerate() {
             // The observers have their own connections, so that the load's queues do not delay them.
@@ -102,24 +102,26 @@ impl Observers {
                 journal.clone(),
                 siblings.at_most() > 1,
             );
-            tasks.spawn_on(after(&[Presence::Spare], index, view.clone(), roles), asking.handle());
+            tasks.spawn_on(after(&[Presence::Spare], index, view.clone(), roles), runtime.handle());
             let health = health::watch(index, node.id.clone(), client()?, view.clone(), journal.clone());
             let not_there = &[Presence::Spare, Presence::Joining];
-            tasks.spawn_on(after(not_there, index, view.clone(), health), asking.handle());
+            tasks.spawn_on(after(not_there, index, view.clone(), health), runtime.handle());
             clients.push(client()?.waiting_for_quotas());
         }
         spawn_in(&mut tasks, exits::watch(cluster.clone(), view.clone(), journal.clone()));
         match (root_token, cluster.health_source()) {
             (None, _) => {}
             (Some(token), HealthSource::Autopilot) => {
-                tasks
-                    .spawn_on(term::watch(clients, view, token.to_owned(), journal.clone()), asking.handle());
+                tasks.spawn_on(
+                    term::watch(clients, view, token.to_owned(), journal.clone()),
+                    runtime.handle(),
+                );
             }
             (Some(token), HealthSource::Nodes { lists_standbys, needs_majority }) => {
                 let health = NodeHealth::new(cluster.nodes(), token, lists_standbys)?;
                 tasks.spawn_on(
                     redundancy::watch(health, needs_majority, view, journal.clone()),
-                    asking.handle(),
+                    runtime.handle(),
                 );
             }
         }
@@ -128,7 +130,7 @@ impl Observers {
         }
         spawn_in(&mut tasks, cpu::watch(cluster, siblings, journal.clone()));
         let control = control_probe::ControlProbe::start(journal.clone());
-        Ok(Self { tasks, control, journal, _asking: asking })
+        Ok(Self { tasks, control, journal, _runtime: runtime })
     }
 
     /// Also samples what each server uses.

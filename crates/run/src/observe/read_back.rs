@@ -97,8 +97,8 @@ pub async fn read_restored(
     let reading = Reading { keys, holder: || Some(holder), token, patience: RESTORED_AGAIN_FOR };
     let is_whole = reading.all(written, |key, held| match held.map(|held| held.content) {
         Ok(Content::Versions { others, .. }) if !others.is_empty() => {
-            let (asked, answered) = others[0];
-            fail(key, format!("asked for version {asked}, it answered with version {answered}"));
+            let (requested, answered) = others[0];
+            fail(key, format!("asked for version {requested}, it answered with version {answered}"));
         }
         Ok(Content::Versions { current, versions, .. }) => {
             journal.write(Event::Restored { key, current, versions });

@@ -183,15 +183,15 @@ mod tests {
 
     #[test]
     fn roles_follow_what_the_server_was_seen_to_answer() {
-        let answer = |status, body: &str| {
+        let response = |status, body: &str| {
             Some(RawResponse { status, headers: Default::default(), body: body.to_owned().into() })
         };
         let active =
             r#"{"ha_enabled":true,"is_self":true,"raft_committed_index":31,"raft_applied_index":30}"#;
-        assert_eq!(read(answer(200, active)), (Role::Active, Some((30, 31))));
-        assert_eq!(read(answer(200, r#"{"is_self":false}"#)), (Role::Standby, Some((0, 0))));
-        assert_eq!(read(answer(503, r#"{"errors":["Vault is sealed"]}"#)), (Role::Sealed, None));
-        assert_eq!(read(answer(500, "")), (Role::Confused, None));
+        assert_eq!(read(response(200, active)), (Role::Active, Some((30, 31))));
+        assert_eq!(read(response(200, r#"{"is_self":false}"#)), (Role::Standby, Some((0, 0))));
+        assert_eq!(read(response(503, r#"{"errors":["Vault is sealed"]}"#)), (Role::Sealed, None));
+        assert_eq!(read(response(500, "")), (Role::Confused, None));
         assert_eq!(read(None), (Role::Unreachable, None));
     }
 

@@ -86,10 +86,10 @@ impl Survey {
     /// `to` is the version for upgrades, and `may_move` is `allow_move` of the attach file.
     pub fn check(&self, scenario: &Scenario, to: Option<&Server>, may_move: bool) -> Result<()> {
         let upgrades = scenario.replaces_versions();
-        let asked = scenario.storage();
+        let required = scenario.storage();
         let found = self.storage.as_deref().unwrap_or("raft");
-        if !asked.is_raft() && asked.name() != found {
-            bail!("the scenario is for {asked}, and the storage of this cluster is {found}");
+        if !required.is_raft() && required.name() != found {
+            bail!("the scenario is for {required}, and the storage of this cluster is {found}");
         }
         if let Some(storage) = &self.storage {
             let lacks = format!("only Raft has snapshots, and the storage of this cluster is {storage}");

@@ -144,9 +144,9 @@ impl Collecting<'_> {
         let token = self.operator_token;
         let nodes = self.running(self.nodes);
         let load_clients = self.running(self.load_clients);
-        let asked =
+        let decryptions =
             observe::decrypt_everywhere(&nodes, &load_clients, mount, self.engine, token, self.journal);
-        self.stop.race(asked).await;
+        self.stop.race(decryptions).await;
     }
 
     async fn note_certificates(&self) {

@@ -40,9 +40,9 @@ pub(super) async fn look(
         _ => {}
     }
     let expects = |ids: &[&str]| ids.iter().any(|id| scenario.expects(id));
-    let asked = RequiredScans { audit: expects(&OF_AUDIT), secrecy: expects(&OF_SECRECY) };
+    let required = RequiredScans { audit: expects(&OF_AUDIT), secrecy: expects(&OF_SECRECY) };
     let was_asked = stop.is_asked();
     let stop = stop.clone();
     let is_cancelled = move || stop.is_asked() && !was_asked;
-    observe::look_at_what_is_left(folder, remains, asked, removed, journal, is_cancelled).await
+    observe::look_at_what_is_left(folder, remains, required, removed, journal, is_cancelled).await
 }

@@ -56,7 +56,7 @@ pub(super) fn comments(inventory: &Inventory, written: &Written, nodes: u8) -> S
     let mut left: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     let mut add = |reason, what: String| left.entry(reason).or_default().push(what);
     for resource in inventory.things.iter().filter(|resource| !written.has(resource)) {
-        add(why_not(resource), name(resource));
+        add(omission_reason(resource), name(resource));
     }
     for (path, answer) in &inventory.answers {
         let is_named = !path.contains('?') && FOLDERS.iter().any(|folder| path.contains(folder));
@@ -103,7 +103,7 @@ pub(super) fn comments(inventory: &Inventory, written: &Written, nodes: u8) -> S
     format!("#\n# Left out:\n{listed}")
 }
 
-fn why_not(resource: &Resource) -> &'static str {
+fn omission_reason(resource: &Resource) -> &'static str {
     match (resource.kind, resource.plugin.as_str()) {
         (ResourceKind::Namespace, _) => "namespaces",
         _ if !resource.namespace.is_empty() => "what is in namespaces",

@@ -32,9 +32,9 @@ impl Visitor<'_> for OneOf {
 
 /// The keys of a struct, as its derived code tells them to a deserializer.
 pub(crate) fn keys_of<T: DeserializeOwned>() -> &'static [&'static str] {
-    struct Asking<'k>(&'k mut &'static [&'static str]);
+    struct KeyRecorder<'k>(&'k mut &'static [&'static str]);
 
-    impl<'de> Deserializer<'de> for Asking<'_> {
+    impl<'de> Deserializer<'de> for KeyRecorder<'_> {
         type Error = PlainError;
 
         fn deserialize_any<V: Visitor<'de>>(self, _visitor: V) -> Result<V::Value, PlainError> {
@@ -59,7 +59,7 @@ pub(crate) fn keys_of<T: DeserializeOwned>() -> &'static [&'static str] {
 
     let mut keys: &'static [&'static str] = &[];
     // The error only ends the reading.
-    let _ = T::deserialize(Asking(&mut keys));
+    let _ = T::deserialize(KeyRecorder(&mut keys));
     keys
 }
 

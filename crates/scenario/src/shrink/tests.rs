@@ -133,10 +133,10 @@ proptest! {
         let all: Vec<Step> = (0..12).map(|index| step(10 * index, FaultKind::Seal, Target::Follower)).collect();
         let marks: Vec<u16> = (0..12).collect();
         let all: Vec<Step> = all.into_iter().zip(&marks).map(|(step, mark)| Step { times: mark + 1, ..step }).collect();
-        let mut asked = Vec::new();
+        let mut tried = Vec::new();
         let mut run = |steps: &[Step]| {
-            assert!(!asked.contains(&steps.to_vec()));
-            asked.push(steps.to_vec());
+            assert!(!tried.contains(&steps.to_vec()));
+            tried.push(steps.to_vec());
             let has = |index: &usize| steps.iter().any(|step| usize::from(step.times) == index + 1);
             Some(if needed.iter().all(has) { Outcome::Fails } else { Outcome::Holds })
         };

@@ -28,7 +28,7 @@ pub(crate) fn check(
 
 fn one(checker: &mut ErrorCollector, line: &Spanned<RawExpectation>, nodes: Option<u8>) -> Option<Assertion> {
     let raw = &line.value;
-    let asked = match (&raw.read, &raw.list) {
+    let requested_path = match (&raw.read, &raw.list) {
         (Some(text), None) | (None, Some(text)) => path(checker, text),
         (Some(_), Some(second)) => checker.reject(
             second,
@@ -50,7 +50,7 @@ fn one(checker: &mut ErrorCollector, line: &Spanned<RawExpectation>, nodes: Opti
     let actor = actor(checker, raw.actor.as_ref());
     let fields = check_all(&raw.fields, |(name, text)| field(checker, name, text));
     Some(Assertion {
-        path: asked?,
+        path: requested_path?,
         list: raw.list.is_some(),
         on: on?,
         status: status?,

@@ -51,10 +51,10 @@ pub(crate) fn check(
 }
 
 /// `5s to 12s`, or `8s` for a fixed duration.
-fn range(checker: &mut ErrorCollector, text: &Text, why_not_zero: &str) -> Option<SpanRange> {
+fn range(checker: &mut ErrorCollector, text: &Text, reason_against_zero: &str) -> Option<SpanRange> {
     let part = |piece: &str| Spanned::new(piece.trim().to_owned(), text.referenced);
     let (from, to) = text.value.split_once(" to ").unwrap_or((&text.value, &text.value));
-    let from = checker.positive_span(&part(from), why_not_zero)?;
+    let from = checker.positive_span(&part(from), reason_against_zero)?;
     let to = checker.quantity::<Span>(&part(to))?;
     if to < from {
         let help = format!("put the shorter time first: `{to} to {from}`");

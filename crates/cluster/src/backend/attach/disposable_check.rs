@@ -25,12 +25,12 @@ const RESPONSE_WITHIN: Duration = Duration::from_secs(1);
 
 /// The `cluster_id` in each node's `sys/health`; `None` if the node does not respond or is sealed.
 pub async fn read_cluster_ids(nodes: &[Node]) -> Vec<(NodeId, Option<String>)> {
-    let asked = nodes.iter().map(|node| async {
+    let requests = nodes.iter().map(|node| async {
         let health = health(node).await;
         let id = health.and_then(|body| body["cluster_id"].as_str().map(str::to_owned));
         (node.id.clone(), id.filter(|id| !id.is_empty()))
     });
-    join_all(asked).await
+    join_all(requests).await
 }
 
 /// The body of `sys/health`, whatever the status of the response.

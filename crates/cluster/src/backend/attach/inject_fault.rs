@@ -121,7 +121,7 @@ impl AttachCluster {
             return Err(ClusterError::NotApplicable(no_hook(spec, missing, self.file.source())));
         }
         let before = react(node, RESPONSE_WITHIN).await;
-        if before != Reaction::Answers {
+        if before != Reaction::Responds {
             let shown = before.describe();
             return Err(ClusterError::NotApplicable(format!("{id} was not running before: it {shown}")));
         }
@@ -171,7 +171,7 @@ impl AttachCluster {
         };
         let name = hook.name();
         match seen {
-            Err(Reaction::Answers) => {
+            Err(Reaction::Responds) => {
                 Err(ClusterError::Failed(format!("hook `{name}` exited 0 but {id} still answers")))
             }
             Err(reaction) => Err(ClusterError::Failed(format!(
@@ -213,7 +213,7 @@ impl AttachCluster {
     ) -> Result<FaultEvidence, ClusterError> {
         let (node, spec) = self.find(id)?;
         match react(node, RESPONSE_WITHIN).await {
-            Reaction::Answers => {
+            Reaction::Responds => {
                 return Err(ClusterError::NotApplicable(format!("{id} is {up}: it answers")));
             }
             Reaction::Unknown => {
@@ -225,7 +225,7 @@ impl AttachCluster {
         self.permit(true).await?;
         let began = Instant::now();
         let ran = self.run_hook(&self.hooks, hook, spec, |_| Ok(())).await?;
-        let responses = |reaction| reaction == Reaction::Answers;
+        let responses = |reaction| reaction == Reaction::Responds;
         match react_until(node, BACK_WITHIN, RESPONSE_WITHIN, responses).await {
             Ok(reaction) => Ok(self.evidence(hook, id, began, ran, reaction)),
             Err(reaction) => Err(ClusterError::Failed(format!(
@@ -252,7 +252,7 @@ impl AttachCluster {
 /// does, in words.
 async fn old_version_gone(node: &Node, version: &str) -> Result<String, String> {
     match react(node, RESPONSE_WITHIN).await {
-        Reaction::Answers => {}
+        Reaction::Responds => {}
         gone if gone.is_gone() => return Ok(gone.describe().to_owned()),
         unknown => return Err(format!("it {}", unknown.describe())),
     }

@@ -8,7 +8,7 @@ use vaultquake_client::{Failure, LoadClient, is_exhaustion, is_proxy_failure};
 /// A node's reaction to one request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reaction {
-    Answers,
+    Responds,
     /// The node refuses the connection, or closes it at once.
     Refuses,
     /// The node accepts the connection but sends nothing before the deadline.
@@ -22,7 +22,7 @@ pub enum Reaction {
 impl Reaction {
     pub fn describe(self) -> &'static str {
         match self {
-            Reaction::Answers => "answers",
+            Reaction::Responds => "answers",
             Reaction::Refuses => "refuses connections",
             Reaction::Hangs => "accepts connections but does not answer",
             Reaction::Silent => "does not accept connections",
@@ -51,7 +51,7 @@ pub async fn react(node: &Node, within: Duration) -> Reaction {
     }
     let Ok(client) = LoadClient::new(&node.endpoint) else { return Reaction::Unknown };
     match client.get("sys/seal-status", None, within).await {
-        Ok(_) => Reaction::Answers,
+        Ok(_) => Reaction::Responds,
         Err(Failure::Exhausted) => Reaction::Unknown,
         // The node accepted the first connection. What is missing is data on it, which may be the TLS
         // handshake.

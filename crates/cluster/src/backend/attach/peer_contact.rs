@@ -132,9 +132,9 @@ impl<'a> Contact<'a> {
 
     async fn silent(&self, leader: &Client) -> Option<Duration> {
         let leader = leader.with_token(self.token.as_ref()?);
-        let asked =
+        let response =
             tokio::time::timeout(RESPONSE_WITHIN, leader.get("sys/storage/raft/autopilot/state")).await;
-        last_contact(&asked.ok()?.ok()?.body["data"]["servers"], self.node)
+        last_contact(&response.ok()?.ok()?.body["data"]["servers"], self.node)
     }
 }
 
@@ -192,8 +192,8 @@ impl NodeStates {
 }
 
 async fn standing(client: &Client) -> Option<Value> {
-    let asked = tokio::time::timeout(RESPONSE_WITHIN, client.get("sys/leader")).await;
-    Some(asked.ok()?.ok()?.body)
+    let response = tokio::time::timeout(RESPONSE_WITHIN, client.get("sys/leader")).await;
+    Some(response.ok()?.ok()?.body)
 }
 
 /// Autopilot's entry for the node. Raft's id of a node can differ from the one in the attach file; then the

@@ -16,11 +16,11 @@ pub async fn unready(nodes: &[Node]) -> Vec<String> {
 }
 
 pub async fn unready_of(source: AttachSource, nodes: &[Node]) -> Vec<String> {
-    let each = nodes.iter().map(|node| why_unready(node, source));
+    let each = nodes.iter().map(|node| unready_reason(node, source));
     join_all(each).await.into_iter().flatten().collect()
 }
 
-async fn why_unready(node: &Node, source: AttachSource) -> Option<String> {
+async fn unready_reason(node: &Node, source: AttachSource) -> Option<String> {
     let id = &node.id;
     let endpoint = &node.endpoint;
     let status = async { Client::new(endpoint).ok()?.get("sys/seal-status").await.ok() };

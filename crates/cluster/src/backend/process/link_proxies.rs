@@ -152,7 +152,7 @@ impl Links for NodeLinks {
 
     async fn set(&self, map: &LinkMap) -> Result<FaultEvidence, ClusterError> {
         self.check(map)?;
-        let asked = Instant::now();
+        let requested_at = Instant::now();
         let applied =
             self.proxy.set(map.clone()).await.map_err(|error| ClusterError::Failed(error.to_string()))?;
         let ways = map.0.values().filter(|impairment| !impairment.is_none()).count();
@@ -165,7 +165,7 @@ impl Links for NodeLinks {
             "TCP proxies: {what}, with {} of {} open connections on them, {:.2} ms after the request",
             applied.disturbed,
             applied.open,
-            (applied.at - asked).as_secs_f64() * 1e3
+            (applied.at - requested_at).as_secs_f64() * 1e3
         );
         Ok(FaultEvidence { at: applied.at, evidence })
     }

@@ -27,7 +27,7 @@ use vaultquake_model::error::Result;
 /// The documented names.
 const NAME: &str = "workflow_db";
 const SERVER_USER: &str = "vault_admin";
-const ANSWERS_WITHIN: Duration = Duration::from_secs(30);
+const READY_WITHIN: Duration = Duration::from_secs(30);
 const EVERY: Duration = Duration::from_millis(20);
 const CONNECT_WITHIN: Duration = Duration::from_secs(2);
 
@@ -212,9 +212,9 @@ impl Database {
         let instance = self.instance.as_ref().ok_or_else(|| {
             PostgresError::Failed("the database of an attach file is never stopped".to_owned())
         })?;
-        let (asked, ended) = instance.lock().await.end(signal).await?;
+        let (signalled_at, ended) = instance.lock().await.end(signal).await?;
         match self.session().await {
-            Err(error) => Ok((asked, format!("{ended}; then {error}"))),
+            Err(error) => Ok((signalled_at, format!("{ended}; then {error}"))),
             Ok(_) => Err(PostgresError::failed("end it", "it still accepts connections")),
         }
     }
@@ -234,7 +234,7 @@ impl Database {
                 }
                 Err(reason) => reason,
             };
-            if began.elapsed() >= ANSWERS_WITHIN {
+            if began.elapsed() >= READY_WITHIN {
                 let tail = instance.last_words();
                 return Err(PostgresError::failed(
                     "start it",

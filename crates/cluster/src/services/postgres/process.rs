@@ -160,11 +160,13 @@ impl Instance {
         if process.ended().is_some() {
             return Err(PostgresError::failed("end it", "it is down already"));
         }
-        let asked = Instant::now();
+        let signalled_at = Instant::now();
         process.signal(signal).map_err(|error| PostgresError::failed("signal it", error))?;
         poll_until(ENDED_WITHIN, || process.ended().is_some()).await;
         match self.ended() {
-            Some(ended) => Ok((asked, format!("{ended} after {} ms", asked.elapsed().as_millis()))),
+            Some(ended) => {
+                Ok((signalled_at, format!("{ended} after {} ms", signalled_at.elapsed().as_millis())))
+            }
             None => Err(PostgresError::failed("end it", "it is still running")),
         }
     }

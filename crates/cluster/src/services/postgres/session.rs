@@ -46,8 +46,8 @@ impl Session {
         query: &str,
         parameters: &[&(dyn tokio_postgres::types::ToSql + Sync)],
     ) -> Result<Vec<tokio_postgres::Row>> {
-        let asked = tokio::time::timeout(RESPONSE_WITHIN, self.client.query(query, parameters)).await;
-        Ok(asked.map_err(|_| "no answer in time")??)
+        let rows = tokio::time::timeout(RESPONSE_WITHIN, self.client.query(query, parameters)).await;
+        Ok(rows.map_err(|_| "no answer in time")??)
     }
 
     pub async fn execute(&self, statements: &str) -> Result<(), String> {

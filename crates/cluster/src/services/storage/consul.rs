@@ -118,15 +118,15 @@ impl Consul {
     /// Returns when the signal was sent, and how the process ended.
     pub async fn end(&self, signal: Signal) -> Done<(Instant, String)> {
         self.pid().ok_or_else(|| failed("Consul is down already"))?;
-        let asked = Instant::now();
+        let signalled_at = Instant::now();
         if let Some(process) = self.process.lock().unwrap().as_ref() {
             process.signal(signal).map_err(failed)?;
         }
         poll_until(ENDED_WITHIN, || self.ended().is_some()).await;
         let ended = self.ended().ok_or_else(|| failed("Consul is still running"))?;
-        let ended = format!("{ended} after {} ms", asked.elapsed().as_millis());
+        let ended = format!("{ended} after {} ms", signalled_at.elapsed().as_millis());
         match read(self.address()).await {
-            Err(error) => Ok((asked, format!("{ended}; then {error}"))),
+            Err(error) => Ok((signalled_at, format!("{ended}; then {error}"))),
             Ok(()) => Err(failed(format!("{ended}, but its port still serves"))),
         }
     }

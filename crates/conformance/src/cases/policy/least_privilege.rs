@@ -24,7 +24,7 @@ async fn reads_only(ctx: &CaseContext, rules: &str, allowed: &[&str], refused: &
 }
 
 /// Expects that the policy allows requesting credentials of the roles `allowed` and not of `refused`.
-async fn asks_only_for(ctx: &CaseContext, rules: &str, allowed: &[&str], refused: &[&str]) -> Checked {
+async fn allows_only_roles(ctx: &CaseContext, rules: &str, allowed: &[&str], refused: &[&str]) -> Checked {
     let path = ctx.mount("database", "database", json!({})).await?;
     let service = ctx.under(rules).await?;
     for role in allowed {
@@ -52,7 +52,7 @@ fn of_the_workflow(cases: &mut Cases) {
     let meaning = "the agent service can request credentials only for its own database role";
     cases.add("policy/llm-agent/database-role", SOURCE, meaning, |ctx| async move {
         let others = ["notification-readwrite", "audit-readonly", "workflow-readwrite"];
-        asks_only_for(&ctx, LLM_AGENT, &["llm-agent-readwrite"], &others).await
+        allows_only_roles(&ctx, LLM_AGENT, &["llm-agent-readwrite"], &others).await
     });
     let meaning = "the notification service can read `smtp` and `twilio`, and no language model's key";
     cases.add("policy/notification/secrets", SOURCE, meaning, |ctx| async move {
@@ -61,12 +61,12 @@ fn of_the_workflow(cases: &mut Cases) {
     let meaning = "the notification service can request credentials only for its own database role";
     cases.add("policy/notification/database-role", SOURCE, meaning, |ctx| async move {
         let others = ["llm-agent-readwrite", "audit-readwrite", "notification-readonly"];
-        asks_only_for(&ctx, NOTIFICATION, &["notification-readwrite"], &others).await
+        allows_only_roles(&ctx, NOTIFICATION, &["notification-readwrite"], &others).await
     });
     let meaning = "the audit service can request credentials only for its own two database roles";
     cases.add("policy/audit/database-roles", SOURCE, meaning, |ctx| async move {
         let others = ["llm-agent-readwrite", "notification-readwrite"];
-        asks_only_for(&ctx, AUDIT, &["audit-readonly", "audit-readwrite"], &others).await
+        allows_only_roles(&ctx, AUDIT, &["audit-readonly", "audit-readwrite"], &others).await
     });
     cases.add(
         "policy/audit/no-secrets",
@@ -80,7 +80,7 @@ fn of_the_workflow(cases: &mut Cases) {
     });
     let meaning = "CI can request credentials for the read-only database role, not for the read-write one";
     cases.add("policy/ci/database-role", SOURCE, meaning, |ctx| async move {
-        asks_only_for(&ctx, WORKFLOW_CI, &["workflow-readonly"], &["workflow-readwrite"]).await
+        allows_only_roles(&ctx, WORKFLOW_CI, &["workflow-readonly"], &["workflow-readwrite"]).await
     });
 }
 
@@ -119,7 +119,7 @@ fn of_others(cases: &mut Cases) {
     );
     let meaning = "the engine can request credentials only for its own database role";
     cases.add("policy/consciousness/database-role", Source::Consciousness, meaning, |ctx| async move {
-        asks_only_for(&ctx, CONSCIOUSNESS_ENGINE, &["consciousness-engine"], &["api-gateway"]).await
+        allows_only_roles(&ctx, CONSCIOUSNESS_ENGINE, &["consciousness-engine"], &["api-gateway"]).await
     });
     let meaning = "the engine can request certificates from `pki-internal` only for its own role";
     cases.add("policy/consciousness/certificates", Source::Consciousness, meaning, |ctx| async move {

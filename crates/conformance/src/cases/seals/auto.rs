@@ -55,8 +55,8 @@ pub async fn sealed_by(ctx: &CaseContext, seal: &str) -> Checked<StandaloneServe
 /// Expects that initialisation returns five recovery keys, a root token and no unseal keys.
 pub async fn gives_recovery_keys(ctx: &CaseContext, seal: &str) -> Checked {
     let server = sealed_by(ctx, seal).await?;
-    let asked = ctx.of(&server);
-    let init = asked.put("sys/init", json!({ "recovery_shares": 5, "recovery_threshold": 3 })).await?;
+    let on_server = ctx.of(&server);
+    let init = on_server.put("sys/init", json!({ "recovery_shares": 5, "recovery_threshold": 3 })).await?;
     init.is(200)?.that("/recovery_keys", "has five different strings", five_distinct)?.lacks("/keys")?;
     Ok(())
 }
@@ -87,22 +87,22 @@ pub async fn opens_itself(ctx: &CaseContext, seal: &str) -> Checked {
 /// Expects that initialisation refuses a request for unseal keys, which are not needed.
 pub async fn gives_no_unseal_keys(ctx: &CaseContext, seal: &str) -> Checked {
     let server = sealed_by(ctx, seal).await?;
-    let asked = ctx.of(&server);
+    let on_server = ctx.of(&server);
     let body = json!({ "secret_shares": 5, "secret_threshold": 3 });
-    let init = asked.put("sys/init", body).await?;
+    let init = on_server.put("sys/init", body).await?;
     init.is(400)?.error_has("not applicable to seal type")?.lacks("/keys")?;
-    asked.get("sys/init").await?.is(200)?.has("/initialized", false)?;
+    on_server.get("sys/init").await?.is(200)?.has("/initialized", false)?;
     Ok(())
 }
 
 /// Expects that a server that cannot unseal itself stays sealed.
 pub async fn stays_closed(ctx: &CaseContext, server: &StandaloneServer) -> Checked {
-    let asked = ctx.of(server);
+    let on_server = ctx.of(server);
     let closed = || async {
         let seen = ctx.seen("log", json!({ "failed": server.said().contains("failed to unseal core") }));
         seen.has("/failed", true).map(drop)
     };
     ctx.eventually(SOON, closed).await?;
-    asked.get("sys/health").await?.is(503)?.has("/sealed", true)?;
+    on_server.get("sys/health").await?.is(503)?.has("/sealed", true)?;
     Ok(())
 }

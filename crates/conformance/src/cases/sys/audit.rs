@@ -242,10 +242,10 @@ fn devices(cases: &mut Cases) {
         let server = ctx.spare(SpareConfig::new(Storage::Memory).with(device)).await?;
         // The server would create a missing folder, so a file takes its place.
         std::fs::write(server.folder.join("nowhere"), "").map_err(CaseError::broken)?;
-        let asked = ctx.of(&server);
-        let init = asked.put("sys/init", json!({ "secret_shares": 1, "secret_threshold": 1 })).await?;
+        let on_server = ctx.of(&server);
+        let init = on_server.put("sys/init", json!({ "secret_shares": 1, "secret_threshold": 1 })).await?;
         init.is_one_of(&[400, 500])?.error_has("audit")?;
-        asked.get("sys/health").await?.is_one_of(&[501, 503])?;
+        on_server.get("sys/health").await?.is_one_of(&[501, 503])?;
         Ok(())
     });
 }

@@ -152,21 +152,22 @@ fn addresses(cases: &mut Cases) {
     let meaning = "a node configured with an unreachable peer starts, but joins nothing and accepts no key";
     cases.add("sys/recovery/wrong-address-in-configuration", source, meaning, |ctx| async move {
         let server = ctx.spare(joining(&ctx, &["http://127.0.0.1:9"])?).await?;
-        let asked = ctx.of(&server);
-        asked.get("sys/health").await?.is(501)?.has("/initialized", false)?.has("/sealed", true)?;
+        let on_server = ctx.of(&server);
+        on_server.get("sys/health").await?.is(501)?.has("/initialized", false)?.has("/sealed", true)?;
         let key = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
-        asked.put("sys/unseal", key).await?.is(400)?.error_has("not initialized")?;
+        on_server.put("sys/unseal", key).await?.is(400)?.error_has("not initialized")?;
         Ok(())
     });
     let meaning = "a node configured with one unreachable and one reachable peer joins by itself";
     cases.add("sys/recovery/one-right-address-is-enough", source, meaning, |ctx| async move {
         let (leader, root) = ctx.raft_leader().await?;
         let second = ctx.spare(joining(&ctx, &["http://127.0.0.1:9", &leader.spare.endpoint.url])?).await?;
-        let asked = ctx.of(&second);
-        let heard = || async { asked.get("sys/health").await?.is(503)?.has("/initialized", true).map(drop) };
-        asked.eventually(JOINS_WITHIN, heard).await?;
-        asked.quietly().put("sys/unseal", json!({ "key": leader.keys[0] })).await?.is(200)?;
-        asked.wait_for_status("sys/health", 429, JOINS_WITHIN).await?;
+        let on_server = ctx.of(&second);
+        let heard =
+            || async { on_server.get("sys/health").await?.is(503)?.has("/initialized", true).map(drop) };
+        on_server.eventually(JOINS_WITHIN, heard).await?;
+        on_server.quietly().put("sys/unseal", json!({ "key": leader.keys[0] })).await?.is(200)?;
+        on_server.wait_for_status("sys/health", 429, JOINS_WITHIN).await?;
         root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", has_items(2))?;
         Ok(())
     });

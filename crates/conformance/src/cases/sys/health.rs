@@ -105,9 +105,9 @@ async fn in_time(ctx: &CaseContext, status: u16) -> Checked {
     let quiet = ctx.anonymous().quietly();
     let mut took_ms = Vec::new();
     for _ in 0..TIMED {
-        let asked = Instant::now();
+        let requested_at = Instant::now();
         quiet.get("sys/health").await?.is(status)?;
-        took_ms.push(asked.elapsed().as_secs_f64() * 1e3);
+        took_ms.push(requested_at.elapsed().as_secs_f64() * 1e3);
     }
     took_ms.sort_by(f64::total_cmp);
     let median = took_ms.get(TIMED / 2).copied().ok_or_else(|| CaseError::broken("nothing was timed"))?;

@@ -71,8 +71,8 @@ pub fn register(cases: &mut Cases) {
 /// A server that is not initialised. It ends when it is dropped.
 async fn new(ctx: &CaseContext) -> Checked<(StandaloneServer, CaseContext)> {
     let server = ctx.spare(SpareConfig::new(Storage::Memory)).await?;
-    let asked = ctx.of(&server);
-    Ok((server, asked))
+    let on_server = ctx.of(&server);
+    Ok((server, on_server))
 }
 
 pub(crate) fn five_distinct(keys: &Value) -> bool {

@@ -18,13 +18,13 @@ pub fn register(cases: &mut Cases) {
     cases.add("sys/raft/join-adds-a-node", source, meaning, |ctx| async move {
         let (keyed, root) = ctx.raft_leader().await?;
         let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let asked = ctx.of(&second);
-        asked
+        let on_second = ctx.of(&second);
+        on_second
             .post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url }))
             .await?
             .is(200)?
             .has("/joined", true)?;
-        unsealed(&keyed, &asked).await?;
+        unsealed(&keyed, &on_second).await?;
         root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has two items", has_items(2))?;
         Ok(())
     });
@@ -44,8 +44,8 @@ pub fn register(cases: &mut Cases) {
         let kv = root.kv2().await?;
         kv.quiet_put("a", json!({ "color": "red" })).await?;
         let second = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let asked = joined(&ctx, &keyed, &second).await?.as_token(&keyed.root_token);
-        kv.by(&asked).wait_for("a", "color", "red", JOINS_WITHIN).await
+        let on_second = joined(&ctx, &keyed, &second).await?.as_token(&keyed.root_token);
+        kv.by(&on_second).wait_for("a", "color", "red", JOINS_WITHIN).await
     });
     let meaning = "a removed peer is no longer part of the cluster, which keeps working";
     cases.add("sys/raft/remove-peer-removes", source, meaning, |ctx| async move {
@@ -84,33 +84,37 @@ pub fn register(cases: &mut Cases) {
     let meaning = "joining at an unreachable address returns a clear error, and the node stays uninitialised";
     cases.add("sys/raft/wrong-peer-address", source, meaning, |ctx| async move {
         let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let asked = ctx.of(&server);
-        let refused = asked.post(JOIN, json!({ "leader_api_addr": "http://127.0.0.1:9" })).await?;
+        let on_second = ctx.of(&server);
+        let refused = on_second.post(JOIN, json!({ "leader_api_addr": "http://127.0.0.1:9" })).await?;
         refused.is_one_of(&[400, 500])?.error_has("failed to join raft cluster")?.lacks("/joined")?;
-        asked.get("sys/health").await?.is(501)?.has("/initialized", false)?;
+        on_second.get("sys/health").await?.is(501)?.has("/initialized", false)?;
         Ok(())
     });
     let meaning = "after a failed attempt at a wrong address, a node can join at the right one";
     cases.add("sys/raft/wrong-address-then-right", source, meaning, |ctx| async move {
         let (keyed, _root) = ctx.raft_leader().await?;
         let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let asked = ctx.of(&server);
+        let on_second = ctx.of(&server);
         let wrong = json!({ "leader_api_addr": "http://127.0.0.1:9" });
-        asked.quietly().post(JOIN, wrong).await?.is_one_of(&[400, 500])?;
+        on_second.quietly().post(JOIN, wrong).await?.is_one_of(&[400, 500])?;
         let right = json!({ "leader_api_addr": keyed.spare.endpoint.url });
-        asked.post(JOIN, right).await?.is(200)?.has("/joined", true)?;
-        unsealed(&keyed, &asked).await
+        on_second.post(JOIN, right).await?.is(200)?.has("/joined", true)?;
+        unsealed(&keyed, &on_second).await
     });
     let meaning =
         "a joining node that gets the keys of another cluster stays sealed and does not become a server";
     cases.add("sys/raft/join-with-wrong-keys", source, meaning, |ctx| async move {
         let (keyed, root) = ctx.raft_leader().await?;
         let server = ctx.spare(SpareConfig::new(Storage::Raft)).await?;
-        let asked = ctx.of(&server);
-        asked.quietly().post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url })).await?.is(200)?;
+        let on_second = ctx.of(&server);
+        on_second
+            .quietly()
+            .post(JOIN, json!({ "leader_api_addr": keyed.spare.endpoint.url }))
+            .await?
+            .is(200)?;
         let foreign = json!({ "key": "q6urq6urq6urq6urq6urq6urq6urq6urq6urq6urq6s=" });
-        asked.put("sys/unseal", foreign).await?.is_one_of(&[400, 500])?;
-        asked.get("sys/seal-status").await?.has("/sealed", true)?;
+        on_second.put("sys/unseal", foreign).await?.is_one_of(&[400, 500])?;
+        on_second.get("sys/seal-status").await?.has("/sealed", true)?;
         root.get(PEERS).await?.is(200)?.that("/data/config/servers", "has one item", has_items(1))?;
         Ok(())
     });
@@ -122,11 +126,11 @@ pub(super) async fn joined(
     leader: &InitialisedServer,
     second: &StandaloneServer,
 ) -> Checked<CaseContext> {
-    let asked = ctx.of(second);
+    let on_second = ctx.of(second);
     let body = json!({ "leader_api_addr": leader.spare.endpoint.url });
-    asked.quietly().post(JOIN, body).await?.is(200)?;
-    unsealed(leader, &asked.quietly()).await?;
-    Ok(asked)
+    on_second.quietly().post(JOIN, body).await?.is(200)?;
+    unsealed(leader, &on_second.quietly()).await?;
+    Ok(on_second)
 }
 
 /// Unseals a joining node. It accepts a key only after it has contacted the cluster, and the key must then

@@ -43,7 +43,7 @@ pub fn register(cases: &mut Cases) {
     cases.add("tls/rotation/no-request-dropped", source, meaning, |ctx| async move {
         let listener = Arc::new(Listener::open(&ctx, "").await?);
         let over = Arc::new(AtomicBool::new(false));
-        let asking =
+        let clients =
             [true, false].map(|keeps| tokio::spawn(request_until(listener.clone(), keeps, over.clone())));
         let quiet = ctx.quietly();
         let rotated = async {
@@ -60,10 +60,10 @@ pub fn register(cases: &mut Cases) {
         over.store(true, Ordering::Relaxed);
         let mut answered = 0;
         let mut failed = 0;
-        for asked in asking {
-            let (yes, no) = asked.await.map_err(CaseError::broken)??;
-            answered += yes;
-            failed += no;
+        for client in clients {
+            let (responses, failures) = client.await.map_err(CaseError::broken)??;
+            answered += responses;
+            failed += failures;
         }
         rotated?;
         let seen = ctx.seen("requests", json!({ "enough_answered": answered >= 20, "failed": failed }));

@@ -92,6 +92,6 @@ impl Cluster<'_> {
                 .then_some("the play may be run on each of several machines"),
             self.servers.iter().any(joins_others).then_some("the servers join more nodes than these"),
         ];
-        uncertainties.into_iter().flatten().fold(Fact::Read(count, location.clone()), Fact::doubted)
+        uncertainties.into_iter().flatten().fold(Fact::Read(count, location.clone()), Fact::made_uncertain)
     }
 }

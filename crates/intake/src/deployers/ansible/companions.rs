@@ -132,7 +132,8 @@ impl Companions {
         if let Some(uncertainty) = uncertainty.or((file.exists != Truth::Yes || is_open).then_some(UNDECIDED))
             && let Some(Ok(found)) = balancer::recognise(&source)
         {
-            self.route = Fact::Read(Route::Program(found.program), found.location).doubted(uncertainty);
+            self.route =
+                Fact::Read(Route::Program(found.program), found.location).made_uncertain(uncertainty);
         }
         self.push(Text { source, path: None, uncertainty: None });
     }

@@ -79,8 +79,8 @@ impl<'v> MissingRole<'v> {
             .any(|name| self.task.scope.location(name).is_some())
         {
             let reason = "the role also gets a configuration of yours";
-            storage = storage.doubted(reason);
-            seal = seal.doubted(reason);
+            storage = storage.made_uncertain(reason);
+            seal = seal.made_uncertain(reason);
         }
         Facts {
             product: self.weighed(Fact::Read(self.product, self.task.location().clone()), true),
@@ -131,7 +131,7 @@ impl<'v> MissingRole<'v> {
     }
 
     fn weighed<T>(&self, fact: Fact<T>, is_sure: bool) -> Fact<T> {
-        if is_sure && self.is_sure() { fact } else { fact.doubted("the role is not among the files") }
+        if is_sure && self.is_sure() { fact } else { fact.made_uncertain("the role is not among the files") }
     }
 }
 

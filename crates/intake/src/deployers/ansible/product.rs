@@ -11,7 +11,7 @@ use vaultquake_model::Product;
 /// The first of the best known, which is a guess if another differs.
 pub fn agreed<T: PartialEq + Clone>(all: &[Fact<T>], reason: &str) -> Fact<T> {
     let best = all.iter().cloned().fold(Fact::Unknown, Fact::or);
-    if all.iter().all(|fact| fact.value() == best.value()) { best } else { best.doubted(reason) }
+    if all.iter().all(|fact| fact.value() == best.value()) { best } else { best.made_uncertain(reason) }
 }
 
 pub fn installed(tasks: &[&Task]) -> Facts {

@@ -68,7 +68,7 @@ pub fn deployments<'v>(
         if runs.len() > 1 && deployed.facts.seal.known().is_some_and(|seal| seal == "shamir") {
             let is_own = |visit: &Visit| visit.files.contains(cluster.playbook());
             if visits().filter(|visit| !is_own(visit)).any(writes_seal) {
-                deployed.facts.seal = deployed.facts.seal.doubted("another playbook adds a seal");
+                deployed.facts.seal = deployed.facts.seal.made_uncertain("another playbook adds a seal");
             }
         }
         let mut companions = Companions::default();
@@ -124,7 +124,7 @@ fn of_servers(cluster: &Cluster, rivals: &[Cluster], inventory: &Inventory) -> D
         None
     };
     deployed.facts = Facts {
-        nodes: has_more.into_iter().fold(cluster.nodes(inventory), Fact::doubted),
+        nodes: has_more.into_iter().fold(cluster.nodes(inventory), Fact::made_uncertain),
         version: of_all(|facts| &facts.version),
         storage: of_all(|facts| &facts.storage),
         seal: of_all(|facts| &facts.seal),

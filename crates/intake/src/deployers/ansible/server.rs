@@ -164,9 +164,9 @@ impl<'v> AnsibleServer<'v> {
     fn read_texts(&mut self, storage_uncertainty: Option<&str>, seal_uncertainty: Option<&str>) {
         let Ok(node) = Node::read(self.texts.clone()) else { return };
         let seal = node.seal(self.texts[0].source.location(1));
-        self.facts.seal = seal_uncertainty.into_iter().fold(seal, Fact::doubted);
+        self.facts.seal = seal_uncertainty.into_iter().fold(seal, Fact::made_uncertain);
         self.facts.storage =
-            storage_uncertainty.into_iter().fold(Some(node.storage.clone()).into(), Fact::doubted);
+            storage_uncertainty.into_iter().fold(Some(node.storage.clone()).into(), Fact::made_uncertain);
         self.texts[0].is_uncertain |= storage_uncertainty.or(seal_uncertainty).is_some();
         self.cluster_name = node.option("cluster_name");
         self.names.extend(literal(["api_addr", "cluster_addr"].iter().filter_map(|key| node.option(key))));
@@ -191,7 +191,7 @@ impl<'v> AnsibleServer<'v> {
                 self.texts.push(ServerText { is_uncertain: true, ..ServerText::plain(stanza) });
             } else if found.seal.is_none() && text.contains("_SEAL_TYPE") {
                 self.facts.seal =
-                    self.facts.seal.clone().doubted("a variable of the environment may set another");
+                    self.facts.seal.clone().made_uncertain("a variable of the environment may set another");
                 self.texts[0].is_uncertain = true;
             }
         }

@@ -141,7 +141,7 @@ impl<'f> Task<'f> {
 
     pub fn fact<T>(&self, value: T, is_sure: bool) -> Fact<T> {
         let read = Fact::Read(value, self.location().clone());
-        if is_sure { read } else { read.doubted(UNDECIDED) }
+        if is_sure { read } else { read.made_uncertain(UNDECIDED) }
     }
 
     /// Where Ansible looks for a file of a kind such as `templates`.

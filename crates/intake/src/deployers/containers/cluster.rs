@@ -30,7 +30,7 @@ pub fn deployed(stack: &Stack) -> Vec<Deployed> {
         let mut deployed = describe(members, stack);
         if !linked.iter().any(is_whole) {
             deployed.facts.nodes =
-                deployed.facts.nodes.doubted("no file shows that these services form one cluster");
+                deployed.facts.nodes.made_uncertain("no file shows that these services form one cluster");
         }
         if stack.is_on_one_machine && deployed.facts.nodes.is_known() {
             deployed.facts.zones = Fact::Read(1, deployed.location.clone());
@@ -106,7 +106,7 @@ fn describe(members: &[&ContainerServer], stack: &Stack) -> Deployed {
         server.run.scripts.iter().for_each(|path| deployed.take(path, FileRole::Entrypoint));
     }
     if members.iter().any(|server| server.started.seal.value() != members[0].started.seal.value()) {
-        deployed.facts.seal = deployed.facts.seal.doubted("not every server gets that variable");
+        deployed.facts.seal = deployed.facts.seal.made_uncertain("not every server gets that variable");
     }
     deployed
 }
@@ -128,7 +128,7 @@ fn common<'s, 'c, T: Clone + PartialEq + 's>(
     let differs = members.iter().any(|server| of(server).value() != first.value());
     let uncertainty =
         members[0].container.uncertainty.or(differs.then_some("another server has another image"));
-    uncertainty.into_iter().fold(first.clone(), Fact::doubted)
+    uncertainty.into_iter().fold(first.clone(), Fact::made_uncertain)
 }
 
 fn count(members: &[&ContainerServer]) -> Fact<u8> {
@@ -153,7 +153,7 @@ fn count(members: &[&ContainerServer]) -> Fact<u8> {
             .as_ref()
             .is_none_or(|node| node.can_have_peers() && (!node.is_raft() || joins.is_some()))
     {
-        count.doubted("the same file may run on several machines")
+        count.made_uncertain("the same file may run on several machines")
     } else {
         count
     }

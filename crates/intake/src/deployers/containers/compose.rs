@@ -144,7 +144,8 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
     if !profiles.is_empty()
         && !profiles.iter().any(|profile| active.split(',').any(|name| name == profile.plain_text()))
     {
-        container.replicas = container.replicas.doubted("the service runs only if its profile is chosen");
+        container.replicas =
+            container.replicas.made_uncertain("the service runs only if its profile is chosen");
     }
     if project.is_incomplete {
         container.uncertainty = Some("a part of the project was not followed");
@@ -305,7 +306,7 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
         None if !is_swarm
             && service.at("deploy.replicas").or(service.at("deploy.restart_policy")).is_some() =>
         {
-            restarts.doubted("Swarm would restart it")
+            restarts.made_uncertain("Swarm would restart it")
         }
         _ => restarts,
     };

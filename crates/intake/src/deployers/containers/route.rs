@@ -14,11 +14,11 @@ pub fn add(members: &[&ContainerServer], others: &[&Container], deployed: &mut D
     let names_server = |text: &str| members.iter().any(|server| server.container.is_named_in(text));
     let mut route = traefik::route_of_labels(&first.labels);
     if first.has_health_check {
-        route = route.doubted("Traefik also drops a node whose check by Docker or Consul fails");
+        route = route.made_uncertain("Traefik also drops a node whose check by Docker or Consul fails");
     } else if members.iter().any(|server| !traefik::is_same_service(&first.labels, &server.container.labels))
         && members.len() > 1
     {
-        route = route.doubted("the servers are not all in one service of Traefik");
+        route = route.made_uncertain("the servers are not all in one service of Traefik");
     }
     for container in others {
         let files = container.image.machine.files.placed.iter();

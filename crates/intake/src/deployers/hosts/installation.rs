@@ -30,10 +30,10 @@ pub(crate) fn release(commands: &[Command]) -> Facts {
     let mut facts = facts(last, &command.location);
     let reason = "the files do not decide which command installs the server";
     if is_doubtful || has_other_product {
-        facts.product = facts.product.doubted(reason);
+        facts.product = facts.product.made_uncertain(reason);
     }
     if is_doubtful || has_other_version {
-        facts.version = facts.version.doubted(reason);
+        facts.version = facts.version.made_uncertain(reason);
     }
     facts
 }

@@ -174,7 +174,7 @@ impl Opened {
                 Fact::guessed(lowest, "the release allows a range of the chart's versions")
             }),
             _ if is_identified => version,
-            _ => version.doubted("no file shows that the chart comes from the official repository"),
+            _ => version.made_uncertain("no file shows that the chart comes from the official repository"),
         };
         let values = self.values.clone();
         let hidden = self.hidden.clone();

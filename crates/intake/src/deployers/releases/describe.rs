@@ -227,7 +227,7 @@ fn mark_uncertain(deployed: &mut Deployed, certain: Deployed, reason: &str) {
     macro_rules! doubt {
         ($($fact:ident)*) => {$(
             if differs(&likely.$fact, &sure.$fact) {
-                deployed.facts.$fact = likely.$fact.doubted(reason);
+                deployed.facts.$fact = likely.$fact.made_uncertain(reason);
             }
         )*};
     }

@@ -1,7 +1,7 @@
 //! Follows the references between machines and the balancers in front of them.
 
 use super::checks::{Backend, backends};
-use super::uncertainties::doubted;
+use super::uncertainties::made_uncertain;
 use crate::address::Address;
 use crate::terraform::{Resource, Stack, Uncertainty, Value};
 use crate::{Fact, HealthCheck, Route};
@@ -95,10 +95,10 @@ impl<'s> Links<'s> {
 
     /// Whether a balancer asks this machine what only a server answers. A gateway may ask it of other
     /// machines.
-    pub fn asks_server(&self, machine: &'s Resource) -> bool {
+    pub fn checks_server(&self, machine: &'s Resource) -> bool {
         self.balancers(machine)
             .values()
-            .any(|link| backends(link.to, self.stack).iter().all(Backend::asks_server))
+            .any(|link| backends(link.to, self.stack).iter().all(Backend::checks_server))
     }
 
     /// `ports` are those of the servers' API.
@@ -117,7 +117,8 @@ impl<'s> Links<'s> {
                 .or_else(|| unused(link.to, self.stack));
             let reached = backends(link.to, self.stack).into_iter();
             found.extend(
-                reached.map(|backend| Backend { route: doubted(backend.route, &uncertainty), ..backend }),
+                reached
+                    .map(|backend| Backend { route: made_uncertain(backend.route, &uncertainty), ..backend }),
             );
         }
         found
@@ -160,11 +161,11 @@ pub fn unattached(stack: &Stack) -> Fact<Route> {
     let all = stack.resources.iter().flat_map(|resource| backends(resource, stack));
     let ports = &[Address::API_PORT];
     of_clients(all.filter(|backend| is_of_api(backend, ports)).collect(), ports)
-        .doubted("no reference leads from the servers to that balancer")
+        .made_uncertain("no reference leads from the servers to that balancer")
 }
 
 fn is_of_api(backend: &Backend, ports: &[u16]) -> bool {
-    backend.asks_server() || backend.port.is_some_and(|port| ports.contains(&port))
+    backend.checks_server() || backend.port.is_some_and(|port| ports.contains(&port))
 }
 
 /// The slowest of the routes that clients may use.
@@ -175,12 +176,12 @@ fn of_clients(mut backends: Vec<Backend>, ports: &[u16]) -> Fact<Route> {
     let Some(slowest) = backends.pop() else { return Fact::Unknown };
     let route = slowest.route.clone();
     if !slowest.checks_one_of(ports) {
-        route.doubted("its health check asks a port on which no file shows the servers to listen")
+        route.made_uncertain("its health check asks a port on which no file shows the servers to listen")
     } else if backends.iter().any(|other| other.route.value() != route.value()) {
-        route.doubted("the nodes are also behind a balancer with another health check")
+        route.made_uncertain("the nodes are also behind a balancer with another health check")
     } else if has_api {
         route
     } else {
-        route.doubted("neither its port nor its health check shows that it is for the servers")
+        route.made_uncertain("neither its port nor its health check shows that it is for the servers")
     }
 }

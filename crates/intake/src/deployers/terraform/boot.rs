@@ -46,7 +46,7 @@ fn parts(data: Value) -> Vec<Value> {
     };
     let separator = format!("\n--{}", boundary.trim_matches('"'));
     let body = |part: &str| {
-        Some(Value::from(part.split_once("\n\n")?.1).within(&data).doubted(&data.any_uncertainty()))
+        Some(Value::from(part.split_once("\n\n")?.1).within(&data).made_uncertain(&data.any_uncertainty()))
     };
     text.replace("\r\n", "\n").split(&separator).skip(1).filter_map(body).collect()
 }
@@ -65,7 +65,7 @@ fn provisioned(provisioner: &Value) -> Option<Value> {
     };
     let uncertainty = provisioner.uncertainty_at("content").or_else(|| provisioner.uncertainty_at("inline"));
     let counts = !script.is_empty() && provisioner.get("when").is_none();
-    if counts { Some(Value::from(script).within(provisioner).doubted(&uncertainty)) } else { None }
+    if counts { Some(Value::from(script).within(provisioner).made_uncertain(&uncertainty)) } else { None }
 }
 
 pub fn follow(scripts: &[Value], location: &SourceLocation, deployed: &mut Deployed) {

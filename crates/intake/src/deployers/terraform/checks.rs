@@ -1,7 +1,7 @@
 //! The health checks of the balancers of AWS, Azure and Google Cloud, with the defaults of providers and
 //! clouds.
 
-use super::uncertainties::doubted;
+use super::uncertainties::made_uncertain;
 use crate::terraform::{Resource, Stack, Uncertainty, Value};
 use crate::{CheckProtocol, Fact, HealthCheck, Route, SourceLocation};
 use std::ops::RangeInclusive;
@@ -24,7 +24,7 @@ impl Backend {
         self.checked_port.is_none_or(|port| ports.contains(&port))
     }
 
-    pub fn asks_server(&self) -> bool {
+    pub fn checks_server(&self) -> bool {
         self.check().is_some_and(|check| check.path.starts_with("/v1/sys/"))
     }
 }
@@ -226,7 +226,7 @@ impl Reader {
     }
 
     fn block(&mut self, outer: &Value, name: &str) -> Value {
-        let block = outer.get(name).unwrap_or_else(|| no_block().doubted(&outer.uncertainty_at(name)));
+        let block = outer.get(name).unwrap_or_else(|| no_block().made_uncertain(&outer.uncertainty_at(name)));
         self.move_to(&block);
         block
     }
@@ -310,7 +310,7 @@ impl Reader {
         Backend {
             port,
             checked_port: checked_port.or(port),
-            route: doubted(Fact::Read(route, self.location), &self.uncertainty),
+            route: made_uncertain(Fact::Read(route, self.location), &self.uncertainty),
         }
     }
 }

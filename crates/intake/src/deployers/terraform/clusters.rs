@@ -56,7 +56,7 @@ pub fn find(stack: &Stack, tree: &Tree) -> Vec<Deployed> {
 
 /// Whether they run a server, even if no script shows its configuration.
 pub fn shows_server<'s>(machines: &Machines<'s>, links: &Links<'s>) -> bool {
-    machines.scripts.iter().any(boot::starts_server) || links.asks_server(machines.resource)
+    machines.scripts.iter().any(boot::starts_server) || links.checks_server(machines.resource)
 }
 
 fn in_module(servers: &[MachineServer], module: &str) -> usize {

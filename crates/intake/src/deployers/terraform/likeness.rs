@@ -94,8 +94,8 @@ fn of_neighbours(stack: &Stack, tree: &Tree) -> Option<Deployed> {
         .collect();
     let reason = "no reference shows that these machines run the server";
     let facts = &mut deployed.facts;
-    facts.nodes = machines::nodes(&likely, stack).doubted(reason).or(facts.nodes.clone());
-    facts.zones = machines::zones(&likely, stack).unwrap_or_default().doubted(reason);
+    facts.nodes = machines::nodes(&likely, stack).made_uncertain(reason).or(facts.nodes.clone());
+    facts.zones = machines::zones(&likely, stack).unwrap_or_default().made_uncertain(reason);
     facts.route = balancers::unattached(stack);
     let adds = facts.nodes.value().is_some() || facts.route.value().is_some() || !stack.skipped.is_empty();
     if adds { Some(deployed) } else { None }

@@ -1,7 +1,7 @@
 //! Machines and groups of them, with their number and their zones.
 
 use super::boot;
-use super::uncertainties::doubted;
+use super::uncertainties::made_uncertain;
 use crate::Fact;
 use crate::terraform::{REMOTE_MODULE, Resource, Stack, Value};
 use std::cmp::Ordering;
@@ -106,8 +106,9 @@ pub fn template(arguments: &Value, stack: &Stack) -> Option<Value> {
         version.is_some() && version != template.get("latest_version").and_then(|latest| latest.parsed());
     let may_differ = is_pinned || arguments.all("version").len() > 1;
     Some(
-        template
-            .doubted(&may_differ.then(|| "the machines may have another version of that template".into())),
+        template.made_uncertain(
+            &may_differ.then(|| "the machines may have another version of that template".into()),
+        ),
     )
 }
 
@@ -153,19 +154,21 @@ impl Machines<'_> {
             limit("min_size", Ordering::Greater).or(limit("max_size", Ordering::Less)).unwrap_or(size)
         });
         let size = if kind == REMOTE_MODULE {
-            size.unwrap_or_else(|| 1.into()).doubted(&Some("that module is not among your files".into()))
+            size.unwrap_or_else(|| 1.into())
+                .made_uncertain(&Some("that module is not among your files".into()))
         } else {
             size.unwrap_or_default()
         };
-        let size = size.doubted(&count.uncertainty).doubted(&values.uncertainty_at(group.sizes[0]));
+        let size =
+            size.made_uncertain(&count.uncertainty).made_uncertain(&values.uncertainty_at(group.sizes[0]));
         let may_shrink = |other: &Resource| {
             let has_room = || values.text_at("min_size") != size.text();
             (other.kind == "aws_autoscaling_schedule" || other.kind == "aws_autoscaling_policy" && has_room())
                 && other.refers_to(self.resource, "autoscaling_group_name")
         };
         let scaler = stack.resources.iter().find(|other| may_shrink(other));
-        let size =
-            size.doubted(&scaler.map(|other| format!("{} may shrink the group", other.location).into()));
+        let size = size
+            .made_uncertain(&scaler.map(|other| format!("{} may shrink the group", other.location).into()));
         size.parsed().map_or(Fact::Unknown, |number| size.fact(number, location))
     }
 
@@ -178,7 +181,7 @@ impl Machines<'_> {
         if self.resource.kind.ends_with("region_instance_group_manager") {
             // Google chooses three.
             return ["a", "b", "c"]
-                .map(|zone| Value::from(zone).doubted(&values.uncertainty_at(ZONES[2])))
+                .map(|zone| Value::from(zone).made_uncertain(&values.uncertainty_at(ZONES[2])))
                 .into();
         }
         let subnets = [values.all("vpc_zone_identifier"), values.all("subnet_id")].concat();
@@ -188,11 +191,13 @@ impl Machines<'_> {
 
 fn zones_of_subnet(subnet: &Value, stack: &Stack) -> Vec<Value> {
     let stand_in = |name: Value| {
-        name.within(subnet).doubted(&Some("no file shows that each subnet is in another zone".into()))
+        name.within(subnet).made_uncertain(&Some("no file shows that each subnet is in another zone".into()))
     };
     if let Some(network) = stack.follow(subnet, REMOTE_MODULE).filter(|network| network.get("azs").is_some())
     {
-        return network.doubted(&Some("the module of the network is not among your files".into())).all("azs");
+        return network
+            .made_uncertain(&Some("the module of the network is not among your files".into()))
+            .all("azs");
     }
     let mut named = stack.named_by(subnet, "aws_subnet");
     named.retain(|resource| resource.kind.ends_with("aws_subnet") && !resource.count.is_unknown());
@@ -205,7 +210,7 @@ fn zones_of_subnet(subnet: &Value, stack: &Stack) -> Vec<Value> {
         let zone = resource.values.get("availability_zone").or(resource.values.get("availability_zone_id"));
         let zone =
             zone.filter(|zone| zone.text().is_some()).unwrap_or_else(|| stand_in((*resource.address).into()));
-        zone.doubted(&subnet.uncertainty).doubted(&may_be_fewer)
+        zone.made_uncertain(&subnet.uncertainty).made_uncertain(&may_be_fewer)
     };
     named.iter().map(zone).collect()
 }
@@ -247,7 +252,7 @@ pub fn zones(cluster: &[&Machines], stack: &Stack) -> Option<Fact<u8>> {
         .or_else(|| is_uneven.then(|| "the nodes are not spread evenly, so the fullest zone decides".into()));
     let as_if_even = nodes_in.values().sum::<usize>().div_ceil(*nodes_in.values().max()?);
     let count = if is_uneven { as_if_even } else { nodes_in.len() };
-    Some(doubted(
+    Some(made_uncertain(
         Fact::Read(count.try_into().ok()?, cluster.first()?.resource.location.clone()),
         &uncertainty,
     ))

@@ -62,7 +62,7 @@ impl<'s> Hosts<'s> {
         let all: Vec<_> = self.machines.iter().collect();
         let resources: Vec<_> = all.iter().map(|machines| machines.resource).collect();
         let settings = Settings::of(&play, tree);
-        let nodes = machines::nodes(&all, self.stack).doubted(ONLY_ALIKE);
+        let nodes = machines::nodes(&all, self.stack).made_uncertain(ONLY_ALIKE);
         let facts = &mut play.facts;
         if nodes.value().is_some() && nodes.value() != facts.nodes.value() {
             mark_uncertain(
@@ -72,9 +72,9 @@ impl<'s> Hosts<'s> {
         }
         let zones = machines::zones(&all, self.stack).unwrap_or_default();
         facts.nodes = facts.nodes.clone().or(nodes);
-        facts.zones = facts.zones.clone().or(zones.doubted(ONLY_ALIKE));
+        facts.zones = facts.zones.clone().or(zones.made_uncertain(ONLY_ALIKE));
         facts.route =
-            facts.route.clone().or(self.links.route(&resources, &settings.ports).doubted(ONLY_ALIKE));
+            facts.route.clone().or(self.links.route(&resources, &settings.ports).made_uncertain(ONLY_ALIKE));
         for group in resources {
             replacements::add(group, &self.links, &settings, &mut play);
         }

@@ -5,7 +5,7 @@ use super::balancers::Links;
 use super::checks::{self, Backend};
 use super::machines::leaves_disk;
 use super::settings::Settings;
-use super::uncertainties::doubted;
+use super::uncertainties::made_uncertain;
 use crate::balancer::HealthRequest;
 use crate::deployed::Deployed;
 use crate::operation_notes::Replacing;
@@ -42,7 +42,7 @@ pub fn add<'s>(group: &'s Resource, links: &Links<'s>, settings: &Settings, depl
             deployed.facts.nodes.value() == Some(&1) || suits_enterprise && is_enterprise == Some(true);
         let state = if !spares_standbys && fails(check, request.of_standby()) {
             if suits_enterprise && is_enterprise.is_none() {
-                basis = basis.doubted("the performance standbys of Vault Enterprise may pass");
+                basis = basis.made_uncertain("the performance standbys of Vault Enterprise may pass");
             }
             NodeState::Standby
         } else if !fails(check, request.of_sealed()) {
@@ -132,7 +132,7 @@ fn deciding_checks<'s>(group: &'s Resource, links: &Links<'s>) -> Vec<Backend> {
     let uncertainty =
         switch.uncertainty.or(is_undecided.then(|| "no file decides whether the group heeds it".into()));
     for backend in &mut found {
-        backend.route = doubted(backend.route.clone(), &uncertainty);
+        backend.route = made_uncertain(backend.route.clone(), &uncertainty);
     }
     found
 }

@@ -7,12 +7,12 @@ use crate::{Fact, SourceLocation, UnreadFile};
 
 const UNDECIDED: &str = "your files do not decide what becomes of that text";
 
-pub fn doubted<T>(fact: Fact<T>, uncertainty: &Uncertainty) -> Fact<T> {
-    uncertainty.iter().fold(fact, |fact, reason| fact.doubted(reason))
+pub fn made_uncertain<T>(fact: Fact<T>, uncertainty: &Uncertainty) -> Fact<T> {
+    uncertainty.iter().fold(fact, |fact, reason| fact.made_uncertain(reason))
 }
 
 pub fn mark_uncertain<T>(fact: &mut Fact<T>, reason: &str) {
-    *fact = std::mem::take(fact).doubted(reason);
+    *fact = std::mem::take(fact).made_uncertain(reason);
 }
 
 pub fn mark_all_uncertain(deployed: &mut Deployed, reason: &str) {

@@ -48,7 +48,7 @@ impl Layer {
     }
 
     /// The layer with every value as a guess.
-    pub fn doubted(mut self) -> Self {
+    pub fn made_uncertain(mut self) -> Self {
         for variable in self.variables.values_mut() {
             variable.value = guess(variable.value.clone());
         }

@@ -14,8 +14,8 @@ const ATTEMPTS_MAX: f64 = 4.0;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     judge,
-    why_irrelevant: |_| None,
-    why_untested: |_| "none of its requests failed during an outage; add `seal: all` with `aim: start` to the timeline",
+    irrelevance_reason: |_| None,
+    untested_reason: |_| "none of its requests failed during an outage; add `seal: all` with `aim: start` to the timeline",
 };
 
 pub fn check(facts: &Facts) -> Checked {

@@ -13,7 +13,7 @@ const UNCACHED_MS: f64 = 2_500.0;
 const NAMED_MAX: usize = 3;
 
 pub fn all(facts: &Facts) -> Vec<Dependency> {
-    let judged = Life::all(facts).filter(|life| life.spec.is_some() && life.why_unjudgeable().is_none());
+    let judged = Life::all(facts).filter(|life| life.spec.is_some() && life.unjudgeable_reason().is_none());
     judged.map(|life| describe(&life)).collect()
 }
 

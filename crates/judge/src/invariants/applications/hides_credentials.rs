@@ -7,8 +7,10 @@ use vaultquake_model::ViolationCode as Code;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     judge,
-    why_irrelevant: |life| life.spec.is_none().then(|| "is a client, whose output is not searched".into()),
-    why_untested: |_| "none of its requests failed; add `seal: all` with `aim: start` to the timeline",
+    irrelevance_reason: |life| {
+        life.spec.is_none().then(|| "is a client, whose output is not searched".into())
+    },
+    untested_reason: |_| "none of its requests failed; add `seal: all` with `aim: start` to the timeline",
 };
 
 pub fn has_data(facts: &Facts) -> bool {

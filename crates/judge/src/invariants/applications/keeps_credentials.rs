@@ -18,13 +18,13 @@ pub fn has_data(facts: &Facts) -> bool {
         || Life::all(facts).any(|life| life.credentials.iter().any(|held| !held.renewals.is_empty()))
 }
 
-pub(super) const INVARIANT: Invariant = Invariant { judge, why_irrelevant, why_untested };
+pub(super) const INVARIANT: Invariant = Invariant { judge, irrelevance_reason, untested_reason };
 
 pub fn check(facts: &Facts) -> Checked {
     INVARIANT.check(facts)
 }
 
-fn why_irrelevant(life: &Life) -> Option<String> {
+fn irrelevance_reason(life: &Life) -> Option<String> {
     // A client of the scenario hands its token to others.
     life.spec?;
     let usage = Usage::of(life);
@@ -53,7 +53,7 @@ fn why_irrelevant(life: &Life) -> Option<String> {
     }
 }
 
-fn why_untested(life: &Life) -> &'static str {
+fn untested_reason(life: &Life) -> &'static str {
     let timeline = &life.facts.run.info.scenario.timeline;
     if timeline.iter().any(|step| step.aim.is_some_and(|aim| aim != Aim::Start)) {
         "no renewal met a fault, although one was aimed at it; its TTLs or its interval may be longer than the run"

@@ -326,7 +326,7 @@ impl<'f> Life<'f> {
         });
     }
 
-    pub fn why_unjudgeable(&self) -> Option<&'static str> {
+    pub fn unjudgeable_reason(&self) -> Option<&'static str> {
         if self.is_bypassed {
             Some("was redirected to an address that has no recorder")
         } else if !self.requests.iter().any(|it| it.request.is_served()) {

@@ -15,15 +15,15 @@ const REACTS_WITHIN_MS: f64 = 5_000.0;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     judge,
-    why_irrelevant,
-    why_untested: |_| "it never needed a second login; add `revoke-logins: all` to the timeline",
+    irrelevance_reason,
+    untested_reason: |_| "it never needed a second login; add `revoke-logins: all` to the timeline",
 };
 
 pub fn check(facts: &Facts) -> Checked {
     INVARIANT.check(facts)
 }
 
-fn why_irrelevant(life: &Life) -> Option<String> {
+fn irrelevance_reason(life: &Life) -> Option<String> {
     // A client of the scenario hands its token to others.
     life.spec?;
     let is_rejected = |sent: &Requests| sent.request.is_rejected() && life.ended_token(sent).is_some();

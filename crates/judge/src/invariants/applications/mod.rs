@@ -58,9 +58,9 @@ impl Findings {
 struct Invariant {
     judge: fn(&Life, &mut Findings),
     /// What the application does, so that the invariant does not apply to it.
-    why_irrelevant: fn(&Life) -> Option<String>,
+    irrelevance_reason: fn(&Life) -> Option<String>,
     /// Why an application may not have been put to the test, with the way out.
-    why_untested: fn(&Life) -> &'static str,
+    untested_reason: fn(&Life) -> &'static str,
 }
 
 impl Invariant {
@@ -77,25 +77,25 @@ impl Invariant {
         }
     }
 
-    fn why_irrelevant(&self, life: &Life) -> Option<String> {
-        if life.why_unjudgeable().is_some() {
+    fn irrelevance_reason(&self, life: &Life) -> Option<String> {
+        if life.unjudgeable_reason().is_some() {
             return None;
         }
-        (self.why_irrelevant)(life)
+        (self.irrelevance_reason)(life)
     }
 
     fn findings(&self, life: &Life) -> Findings {
-        if let Some(reason) = life.why_unjudgeable() {
+        if let Some(reason) = life.unjudgeable_reason() {
             return Findings { undecided: Some(reason.into()), ..Findings::default() };
         }
-        if let Some(reason) = self.why_irrelevant(life) {
+        if let Some(reason) = self.irrelevance_reason(life) {
             return Findings { note: Some(reason), ..Findings::default() };
         }
         let mut found = Findings::default();
         (self.judge)(life, &mut found);
         if found.tested == 0 && found.violations.is_empty() && found.undecided.is_none() {
             let has_ended_early = life.has_ended_before_any_outage();
-            let reason = if has_ended_early { "it had ended before" } else { (self.why_untested)(life) };
+            let reason = if has_ended_early { "it had ended before" } else { (self.untested_reason)(life) };
             found.undecided = Some(format!("was not put to the test: {reason}"));
         }
         found
@@ -126,7 +126,7 @@ impl Invariant {
 pub fn does_not_apply(id: InvariantId, facts: &Facts) -> bool {
     let Some(invariant) = Invariant::of(id) else { return false };
     let lives: Vec<_> = Life::all(facts).collect();
-    !lives.is_empty() && lives.iter().all(|life| invariant.why_irrelevant(life).is_some())
+    !lives.is_empty() && lives.iter().all(|life| invariant.irrelevance_reason(life).is_some())
 }
 
 /// Whether the invariant must be decided. `app-recovers` applies to every application, so it takes the place

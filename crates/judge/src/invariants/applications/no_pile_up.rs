@@ -22,15 +22,15 @@ const SERVER_DEFAULT_TTL: Span = Span::from_secs(32 * 24 * 3600);
 
 pub(super) const INVARIANT: Invariant = Invariant {
     judge,
-    why_irrelevant,
-    why_untested: |_| "no token or lease reached its TTL; shorten the TTLs, or raise `steady`",
+    irrelevance_reason,
+    untested_reason: |_| "no token or lease reached its TTL; shorten the TTLs, or raise `steady`",
 };
 
 pub fn check(facts: &Facts) -> Checked {
     INVARIANT.check(facts)
 }
 
-fn why_irrelevant(life: &Life) -> Option<String> {
+fn irrelevance_reason(life: &Life) -> Option<String> {
     life.spec?;
     let has_only_given = !life.credentials.is_empty() && life.credentials.iter().all(Credential::is_given);
     if has_only_given { Some("uses only VAULT_TOKEN, and gets no other credential".into()) } else { None }

@@ -16,8 +16,8 @@ const HANG_MS: f64 = 5_000.0;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     judge,
-    why_irrelevant: |_| None,
-    why_untested: |_| "no request or health check followed an outage; raise `recovery.hold`",
+    irrelevance_reason: |_| None,
+    untested_reason: |_| "no request or health check followed an outage; raise `recovery.hold`",
 };
 
 pub fn check(facts: &Facts) -> Checked {

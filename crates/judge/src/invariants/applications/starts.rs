@@ -15,8 +15,8 @@ const START_MS: f64 = 3_000.0;
 
 pub(super) const INVARIANT: Invariant = Invariant {
     judge,
-    why_irrelevant: |life| life.is_job.then(|| "is a job, whose runs `app-recovers` judges".into()),
-    why_untested: |_| "it was not started during an outage; add `aim: start` to a fault",
+    irrelevance_reason: |life| life.is_job.then(|| "is a job, whose runs `app-recovers` judges".into()),
+    untested_reason: |_| "it was not started during an outage; add `aim: start` to a fault",
 };
 
 pub fn check(facts: &Facts) -> Checked {

@@ -17,7 +17,7 @@ pub enum Decision {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Counterexample {
     /// Two responses contradict each other, whatever their times are.
-    Answers(Contradiction),
+    Responses(Contradiction),
     /// The times of two steps contradict each other.
     Pair([usize; 2]),
     /// No request was sent early enough to create this version.
@@ -44,7 +44,7 @@ pub fn decide_within(steps: &[Step], configurations: usize, work: &mut usize) ->
     *work += steps.len();
     match Key::from_steps(steps) {
         Ok(key) => decide_key(&key, configurations, work),
-        Err(contradiction) => Decision::Violation(Counterexample::Answers(contradiction)),
+        Err(contradiction) => Decision::Violation(Counterexample::Responses(contradiction)),
     }
 }
 
@@ -69,7 +69,7 @@ impl Counterexample {
     /// Whether a request that is missing from the history could explain the violation.
     pub fn may_be_a_gap_in_the_history(&self) -> bool {
         match self {
-            Self::Answers(contradiction) => contradiction.may_be_a_gap_in_the_history(),
+            Self::Responses(contradiction) => contradiction.may_be_a_gap_in_the_history(),
             Self::NoMaker(_) | Self::NoOrder => true,
             Self::Pair(_) => false,
         }

@@ -17,7 +17,7 @@ pub fn summary(
     whole: bool,
 ) -> String {
     match broken {
-        Counterexample::Answers(contradiction) => contradicting(key, steps, *contradiction),
+        Counterexample::Responses(contradiction) => contradicting(key, steps, *contradiction),
         Counterexample::Pair([later, earlier]) => {
             let through = through(&facts.operation(steps[*later].at));
             pair(key, &through, &steps[*later], &steps[*earlier])

@@ -45,10 +45,10 @@ pub enum Clash {
     RefusedButThere { write: usize, read: usize },
     /// A read ended before the write of its value was sent.
     FromTheFuture { write: usize, read: usize },
-    /// Two values were there at the same time. `early` had shown the first one before `asked`, which stored
-    /// or found the second one, was sent. `shown` had shown the second one before `late`, which found the
-    /// first one, was sent.
-    Back { early: Option<usize>, asked: usize, shown: usize, late: usize },
+    /// Two values were there at the same time. `early` had shown the first one before `last_sent`, which
+    /// stored or found the second one, was sent. `shown` had shown the second one before `late`, which found
+    /// the first one, was sent.
+    Back { early: Option<usize>, last_sent: usize, shown: usize, late: usize },
 }
 
 /// The requests that stored or found one value.
@@ -59,14 +59,14 @@ struct Span {
     shown: Option<usize>,
     shown_us: u64,
     /// The request that was sent last.
-    asked: Option<usize>,
-    asked_us: u64,
+    last_sent: Option<usize>,
+    last_sent_us: u64,
 }
 
 impl Span {
     /// Whether the key held the value for a time, not only for a moment.
     fn lasts(&self) -> bool {
-        self.shown_us < self.asked_us
+        self.shown_us < self.last_sent_us
     }
 
     fn add(&mut self, index: usize, access: &Access) {
@@ -74,23 +74,28 @@ impl Span {
             self.shown = Some(index);
             self.shown_us = access.done_us;
         }
-        if access.sent_us > self.asked_us || self.asked.is_none() {
-            self.asked = Some(index);
-            self.asked_us = access.sent_us;
+        if access.sent_us > self.last_sent_us || self.last_sent.is_none() {
+            self.last_sent = Some(index);
+            self.last_sent_us = access.sent_us;
         }
     }
 }
 
 /// The span of each value that was shown, in the order of the values, and last that of no value.
 fn spans(accesses: &[Access]) -> Result<Vec<(Option<u64>, Span)>, Clash> {
-    let mut nothing = Span { write: None, shown: None, shown_us: 0, asked: None, asked_us: 0 };
+    let mut nothing = Span { write: None, shown: None, shown_us: 0, last_sent: None, last_sent_us: 0 };
     let mut spans: HashMap<u64, Span> = HashMap::default();
     let mut refused: HashMap<u64, usize> = HashMap::default();
     for (index, access) in accesses.iter().enumerate() {
         match access.kind {
             AccessKind::Write(value) => {
-                let mut span =
-                    Span { write: Some(index), shown: None, shown_us: OPEN, asked: None, asked_us: 0 };
+                let mut span = Span {
+                    write: Some(index),
+                    shown: None,
+                    shown_us: OPEN,
+                    last_sent: None,
+                    last_sent_us: 0,
+                };
                 span.add(index, access);
                 spans.insert(value, span);
             }
@@ -147,11 +152,11 @@ pub fn settle(accesses: &mut Vec<Access>, recurs: impl Fn(u64) -> bool) -> Optio
     }
     let (open, closed): (Vec<_>, Vec<_>) = spans.iter().partition(|(value, _)| value.is_none_or(&recurs));
     let with_rival = open.into_iter().flat_map(|(_, span)| {
-        let rivals = closed.iter().map(|(_, rival)| rival).filter(|rival| rival.asked_us > span.shown_us);
+        let rivals = closed.iter().map(|(_, rival)| rival).filter(|rival| rival.last_sent_us > span.shown_us);
         rivals.min_by_key(|rival| rival.shown_us).into_iter().chain([span])
     });
     let mut kept: Vec<usize> =
-        with_rival.flat_map(|span| [span.write, span.shown, span.asked]).flatten().collect();
+        with_rival.flat_map(|span| [span.write, span.shown, span.last_sent]).flatten().collect();
     kept.sort_unstable();
     kept.dedup();
     *accesses = kept.into_iter().map(|index| accesses[index]).collect();
@@ -161,22 +166,27 @@ pub fn settle(accesses: &mut Vec<Access>, recurs: impl Fn(u64) -> bool) -> Optio
 fn overlap(spans: &[(Option<u64>, Span)]) -> Option<Clash> {
     let (mut lasting, moments): (Vec<&Span>, Vec<&Span>) =
         spans.iter().map(|(_, span)| span).partition(|span| span.lasts());
-    lasting.sort_by_key(|span| (span.shown_us, span.asked_us));
+    lasting.sort_by_key(|span| (span.shown_us, span.last_sent_us));
     // If any two overlap, then so do two neighbours.
-    let overlap = lasting.windows(2).find(|pair| pair[1].shown_us < pair[0].asked_us);
+    let overlap = lasting.windows(2).find(|pair| pair[1].shown_us < pair[0].last_sent_us);
     if let Some([around, other]) = overlap {
         return back(around, other);
     }
     // No two overlap, so only the last one that began before a moment can have been there all the while.
     moments.iter().find_map(|moment| {
-        let after = lasting.partition_point(|span| span.shown_us < moment.asked_us);
+        let after = lasting.partition_point(|span| span.shown_us < moment.last_sent_us);
         let around = lasting[after.checked_sub(1)?];
-        if moment.shown_us < around.asked_us { back(around, moment) } else { None }
+        if moment.shown_us < around.last_sent_us { back(around, moment) } else { None }
     })
 }
 
 fn back(around: &Span, other: &Span) -> Option<Clash> {
-    Some(Clash::Back { early: around.shown, asked: other.asked?, shown: other.shown?, late: around.asked? })
+    Some(Clash::Back {
+        early: around.shown,
+        last_sent: other.last_sent?,
+        shown: other.shown?,
+        late: around.last_sent?,
+    })
 }
 
 impl Clash {
@@ -185,12 +195,16 @@ impl Clash {
         let mut proof = match *self {
             Self::NeverSent(read) => vec![read],
             Self::RefusedButThere { write, read } | Self::FromTheFuture { write, read } => vec![write, read],
-            Self::Back { early, asked, shown, late } => {
+            Self::Back { early, last_sent, shown, late } => {
                 // Often one request suffices for both.
                 let early_us = early.map_or(0, |early| accesses[early].done_us);
-                let asked = if accesses[shown].sent_us > early_us { shown } else { asked };
+                let last_sent = if accesses[shown].sent_us > early_us { shown } else { last_sent };
                 let writes = [shown, late].map(|index| write_of(accesses, index));
-                early.into_iter().chain([asked, shown, late]).chain(writes.into_iter().flatten()).collect()
+                early
+                    .into_iter()
+                    .chain([last_sent, shown, late])
+                    .chain(writes.into_iter().flatten())
+                    .collect()
             }
         };
         proof.sort_unstable_by_key(|&index| (accesses[index].sent_us, index));

@@ -45,7 +45,7 @@ mod tests;
 mod version_chain;
 mod version_origins;
 
-use super::{Checked, line_at, listed, sentences, violation, why_incomplete};
+use super::{Checked, incomplete_history_reason, line_at, listed, sentences, violation};
 use crate::facts::Facts;
 use crate::history::{First, KeyHistory};
 use decide::{Counterexample, Decision};
@@ -158,7 +158,7 @@ impl KeyFindings {
 
 /// A value that no request of a piece sent may have been sent in another one.
 fn with_other_pieces(secret: &KeyHistory, piece: &mut Piece, broken: Counterexample) -> Counterexample {
-    let Counterexample::Answers(Contradiction::NeverSent(read)) = broken else { return broken };
+    let Counterexample::Responses(Contradiction::NeverSent(read)) = broken else { return broken };
     let value = piece.steps[read].value();
     let mut others = Vec::new();
     secret.each(|op| {
@@ -168,7 +168,7 @@ fn with_other_pieces(secret: &KeyHistory, piece: &mut Piece, broken: Counterexam
 }
 
 pub fn check(facts: &Facts) -> Checked {
-    let is_incomplete = why_incomplete(facts).is_some();
+    let is_incomplete = incomplete_history_reason(facts).is_some();
     conclude(
         facts,
         facts.history().by_secret(|found: &mut KeyFindings, secret| found.add(facts, secret, is_incomplete)),
@@ -199,7 +199,7 @@ pub(super) fn conclude(facts: &Facts, found: Vec<KeyFindings>) -> Checked {
             unclear > 0,
             format!(
                 "{unclear} keys contain values that no recorded request wrote, but {}",
-                why_incomplete(facts).unwrap_or("the history is complete")
+                incomplete_history_reason(facts).unwrap_or("the history is complete")
             ),
         ),
         when(
@@ -223,7 +223,7 @@ pub(super) fn conclude(facts: &Facts, found: Vec<KeyFindings>) -> Checked {
 fn proof(facts: &Facts, key: u32, piece: &Piece, broken: &Counterexample) -> Violation {
     let steps = &piece.steps;
     let (mut kept, whole) = match broken {
-        Counterexample::Answers(contradiction) => (contradiction.steps(), true),
+        Counterexample::Responses(contradiction) => (contradiction.steps(), true),
         Counterexample::Pair(pair) => (pair.to_vec(), true),
         Counterexample::NoMaker(_) | Counterexample::NoOrder => match shrink::shrink(&piece.renumbered()) {
             Some(kept) => (kept, true),

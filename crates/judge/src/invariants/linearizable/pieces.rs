@@ -62,7 +62,7 @@ impl Piece {
             Counterexample::NoMaker(version) => {
                 Counterexample::NoMaker(version + self.base.saturating_sub(1) as usize)
             }
-            Counterexample::Answers(Contradiction::VersionZero(step))
+            Counterexample::Responses(Contradiction::VersionZero(step))
                 if self.steps[step].version() != Some(0) =>
             {
                 Counterexample::Pair([step, 0])
@@ -78,7 +78,7 @@ impl Piece {
         let mut key = match Key::from_steps(&steps) {
             Ok(key) => key,
             Err(contradiction) => {
-                return (Decision::Violation(self.restore(Counterexample::Answers(contradiction))), 0);
+                return (Decision::Violation(self.restore(Counterexample::Responses(contradiction))), 0);
             }
         };
         let needed = if wants_fewest { unseen_writes_needed(&key) } else { None };
@@ -317,12 +317,12 @@ pub fn explain_foreign_value(piece: &mut Piece, read: usize, others: &[Step]) ->
     let added = piece.steps.len();
     let (step, counterexample) = match sender.kind {
         Kind::Refused { .. } => {
-            (sender, Counterexample::Answers(Contradiction::RefusedButThere(added, read)))
+            (sender, Counterexample::Responses(Contradiction::RefusedButThere(added, read)))
         }
         _ if sender.sent_us > found.done_us => (sender, Counterexample::Pair([added, read])),
         _ => (
             others.iter().find(other_version)?,
-            Counterexample::Answers(Contradiction::ValueTwice(added, read)),
+            Counterexample::Responses(Contradiction::ValueTwice(added, read)),
         ),
     };
     piece.steps.push(*step);

@@ -115,8 +115,8 @@ fn unseen_attempts<'s>(
     let mut times: BTreeMap<u64, (u64, u64)> = BTreeMap::new();
     let mut named: BTreeSet<u64> = seen.iter().map(|(version, _)| *version).collect();
     for (step, version) in steps.iter().filter_map(|step| Some((step, step.version()?))) {
-        let (asked_us, shown_us) = times.entry(version).or_insert((0, OPEN));
-        *asked_us = step.sent_us.max(*asked_us);
+        let (last_sent_us, shown_us) = times.entry(version).or_insert((0, OPEN));
+        *last_sent_us = step.sent_us.max(*last_sent_us);
         *shown_us = step.done_us.min(*shown_us);
         named.extend(step.value().map(|_| version));
     }
@@ -147,7 +147,7 @@ fn unseen_attempts<'s>(
             let likeliest = suspects.iter().filter(fits).min_by_key(|op| (!op.is_ok(), op.sent_us));
             attempts.extend(likeliest.map(|op| (has_other_maker, version, op)));
         }
-        from_us = from_us.max(times.get(&version).map_or(0, |(asked_us, _)| *asked_us));
+        from_us = from_us.max(times.get(&version).map_or(0, |(last_sent_us, _)| *last_sent_us));
     }
     attempts.sort_by_key(|(has_other_maker, ..)| *has_other_maker);
     attempts.into_iter().map(|(_, version, op)| (version, op)).collect()

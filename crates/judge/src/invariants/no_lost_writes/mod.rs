@@ -17,7 +17,7 @@
 //! have replaced prove nothing.
 
 use super::kv1_newest_value::{Foreign, HeldValue, WriteStatus, fate, foreign};
-use super::{Checked, line, line_at, listed, sentences, violation, when, why_incomplete};
+use super::{Checked, incomplete_history_reason, line, line_at, listed, sentences, violation, when};
 use crate::facts::{Facts, KeyOp, ReusedVersions, RoleTrack};
 use crate::history::{First, KeyHistory, value_of};
 use std::cell::LazyCell;
@@ -266,8 +266,8 @@ impl<'a> Compared<'a> {
                 }
             }
             if let Held::Versions(held) = &read.held {
-                let asked = op.version().filter(|version| held.others.contains_key(version));
-                self.answered_instead.extend(asked.map(|version| (key, version)));
+                let substituted = op.version().filter(|version| held.others.contains_key(version));
+                self.answered_instead.extend(substituted.map(|version| (key, version)));
             }
         }
         if everywhere && self.lists_kept {
@@ -319,7 +319,7 @@ fn misread(facts: &Facts, reads: &BTreeMap<u32, Vec<Read>>, compared: &mut Compa
             vec![line_at(facts, destruction.at), line(entry)],
         ));
     }
-    let is_incomplete = why_incomplete(facts).is_some();
+    let is_incomplete = incomplete_history_reason(facts).is_some();
     for (key, read) in reads.iter().flat_map(|(key, reads)| reads.iter().map(move |read| (*key, read))) {
         match &read.held {
             Held::Versions(held) => {
@@ -362,7 +362,7 @@ fn coverage(facts: &Facts, tally: &WriteTally) -> (Verdict, String) {
     let WriteTally { checked, trimmed, emptied, unread, disputed, replaced, clear, unexplained, exposed } =
         *tally;
     let acks = facts.acknowledged_writes();
-    let incomplete = why_incomplete(facts);
+    let incomplete = incomplete_history_reason(facts);
     let unclear = acks - clear;
     let failed: BTreeMap<u32, &String> = facts
         .events()

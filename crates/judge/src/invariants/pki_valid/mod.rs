@@ -220,13 +220,13 @@ struct Revocations<'f> {
 
 impl<'f> Revocations<'f> {
     fn from_operations(operations: &'f [Cow<Operation>]) -> Self {
-        let asked = || {
+        let revocation_requests = || {
             let revocations = operations.iter().map(Cow::as_ref).filter(|op| op.op == Workload::PkiRevoke);
             revocations.filter_map(|op| Some((op.subject.as_deref()?, op)))
         };
         Self {
-            acknowledged: asked().filter(|(_, op)| op.is_ok()).collect(),
-            possible: asked()
+            acknowledged: revocation_requests().filter(|(_, op)| op.is_ok()).collect(),
+            possible: revocation_requests()
                 .filter(|(_, op)| op.outcome == Outcome::Unknown)
                 .map(|(serial, _)| serial)
                 .collect(),

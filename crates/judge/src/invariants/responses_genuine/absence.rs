@@ -18,7 +18,7 @@ pub fn judge(facts: &Facts, secret: &KeyHistory, mut take: impl FnMut(u32, Judge
     let replaced_ms = data_replaced_ms(facts);
     let mut evidence = Evidence::default();
     secret.each(|op| {
-        if op.asks_for_a_secret() && op.error == Some(ErrorKind::NotFound) {
+        if op.reads_value_or_metadata() && op.error == Some(ErrorKind::NotFound) {
             match evidence.against(facts, op) {
                 Some(proof) if op.done_ms() < replaced_ms => {
                     take(op.at, Judgement::Wrong(Flaw::Missing { proof }));
@@ -50,7 +50,7 @@ impl<'f> Evidence<'f> {
         if op.is_acknowledged_write() {
             self.first_write.get_or_insert(*op);
         } else if op.is_ok()
-            && op.asks_for_a_secret()
+            && op.reads_value_or_metadata()
             && !op.is_remote()
             && let Some(track) = track_of(facts, op)
             && self.reads.get(&track.node).is_none_or(|earlier| !keeps_role(track, earlier, op))

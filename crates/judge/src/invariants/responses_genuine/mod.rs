@@ -19,7 +19,7 @@ mod tests;
 mod values;
 mod versions;
 
-use super::{Checked, when, why_incomplete};
+use super::{Checked, incomplete_history_reason, when};
 use crate::facts::Facts;
 use crate::history::{First, KeyHistory};
 use flaw::{Flaw, Judgement};
@@ -60,7 +60,7 @@ impl ResponseFindings {
         let mut was_absent = false;
         secret.chunks(|chunk| {
             values.begin(chunk);
-            for read in chunk.others.iter().filter(|op| op.asks_for_a_secret()) {
+            for read in chunk.others.iter().filter(|op| op.reads_value_or_metadata()) {
                 was_absent |= read.error == Some(ErrorKind::NotFound);
                 if read.error == Some(ErrorKind::Malformed) {
                     self.count(read.at, Judgement::Wrong(Flaw::Empty));
@@ -106,7 +106,7 @@ pub(super) fn conclude(facts: &Facts, found: Vec<ResponseFindings>) -> Checked {
     let (mut flaws, mut omitted) = flaws.finish();
     let (unwritten, omitted_unwritten) = unwritten.finish();
     let owners = writes_of(facts, unwritten.iter().map(|(_, value)| *value).collect());
-    let incomplete = why_incomplete(facts);
+    let incomplete = incomplete_history_reason(facts);
     let mut unexplained = 0;
     for (at, value) in unwritten {
         match owners.get(&value) {

@@ -30,10 +30,10 @@ impl Versions {
         }
         let mut waiting = std::mem::take(&mut self.waiting);
         waiting.extend(chunk.ops.iter().filter(|op| op.op.stores_a_version() || op.op.removes_a_version()));
-        waiting.sort_by_key(|op| (moment_us(op), op.asks_for_a_secret()));
+        waiting.sort_by_key(|op| (moment_us(op), op.reads_value_or_metadata()));
         let ready = waiting.partition_point(|op| moment_us(op) < chunk.future.sent_us);
         for op in waiting.drain(..ready) {
-            if op.asks_for_a_secret() {
+            if op.reads_value_or_metadata() {
                 take(op.at, self.judgement(&op));
             } else {
                 self.add_change(facts, &op);
@@ -71,5 +71,5 @@ impl Versions {
 
 /// A change counts from its sending, and a read from its response.
 fn moment_us(op: &KeyOp) -> u64 {
-    if op.asks_for_a_secret() { op.done_us } else { op.sent_us }
+    if op.reads_value_or_metadata() { op.done_us } else { op.sent_us }
 }

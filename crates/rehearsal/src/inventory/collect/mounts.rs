@@ -63,9 +63,9 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, catalogue: &Catalogue) ->
         let entries = entries.filter(|(_, entry)| !OWN.contains(&entry["type"].as_str().unwrap_or_default()));
         found.extend(entries.map(|(path, entry)| thing(reader, kind, path, entry)));
     }
-    let asked: Vec<_> = found.into_iter().map(|thing| probed(reader, catalogue, thing)).collect();
+    let probes: Vec<_> = found.into_iter().map(|thing| probed(reader, catalogue, thing)).collect();
     let mut found: Vec<Resource> =
-        futures_util::stream::iter(asked).buffered(reader.options.at_once).collect().await;
+        futures_util::stream::iter(probes).buffered(reader.options.at_once).collect().await;
     // Audit devices belong to the whole cluster.
     if reader.namespace.is_empty() {
         found.extend(audit_devices(reader).await?);

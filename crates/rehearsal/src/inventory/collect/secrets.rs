@@ -58,8 +58,8 @@ pub(super) async fn read(reader: &NamespaceReader<'_>, mount: &Resource) -> Moun
         is_cut = batch.len() > room || reader.is_over();
         batch.truncate(room);
         let responses = batch.into_iter().map(|path| {
-            let asked = format!("{reads}/{path}");
-            async move { (path, digest(reader, &asked).await) }
+            let read_path = format!("{reads}/{path}");
+            async move { (path, digest(reader, &read_path).await) }
         });
         // Collected, so that the closure is no part of the future.
         let responses: Vec<_> = responses.collect();

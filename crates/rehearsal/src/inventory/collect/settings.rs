@@ -28,7 +28,7 @@ pub(super) async fn read(
     let walked = walk_within(reader.client, &scope, |_| true).await?;
     let mut things = Vec::new();
     let mut late = 0;
-    let asked = walked.paths.iter().map(|full| async move {
+    let reads = walked.paths.iter().map(|full| async move {
         let path = full.strip_prefix(&reader.namespace).unwrap_or(full);
         let (name, query) = match path.split_once("?list=true") {
             Some((name, _)) => (name, "?list=true"),
@@ -36,9 +36,9 @@ pub(super) async fn read(
         };
         (full, name, query, reader.ask(name, query).await)
     });
-    let asked: Vec<_> = asked.collect();
-    let mut asked = futures_util::stream::iter(asked).buffer_unordered(reader.options.at_once);
-    while let Some((full, name, query, response)) = asked.next().await {
+    let reads: Vec<_> = reads.collect();
+    let mut reads = futures_util::stream::iter(reads).buffer_unordered(reader.options.at_once);
+    while let Some((full, name, query, response)) = reads.next().await {
         // Without a response nothing is known about the settings.
         let Ok(response) = response else {
             late += 1;

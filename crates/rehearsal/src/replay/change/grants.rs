@@ -83,7 +83,8 @@ impl Evidence<'_> {
                 name.strip_prefix(&role.mount.namespace).is_some_and(|name| role.policies().contains(name))
             })
         };
-        let others = self.change.objects.iter().enumerate().take_while(|_| is_wider || !gained.is_empty());
+        let candidates = if is_wider || !gained.is_empty() { &self.change.objects[..] } else { &[] };
+        let others = candidates.iter().enumerate();
         for (other, object) in others.filter(|(other, _)| *other != at) {
             let is_part = match &object.subject {
                 Subject::Policy(name) => {

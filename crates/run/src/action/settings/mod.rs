@@ -10,7 +10,7 @@
 mod catalogue;
 mod uncovered;
 
-use super::{AGAIN_AFTER, ANSWERED_WITHIN, ActionContext};
+use super::{AGAIN_AFTER, ActionContext, RESPONSE_WITHIN};
 use catalogue::{Catalogue, Difference, Setting, State};
 use reqwest::Method;
 use serde_json::Value;
@@ -137,8 +137,8 @@ impl ActionContext {
     /// Queries all nodes at the same time and writes the result to the journal.
     async fn read_settings(&self, held: &Held, within: Duration, token: &str, read: SettingsRead) {
         let nodes = self.context.running_nodes();
-        let asked = nodes.iter().map(|node| self.request_settings(held, within, token, node));
-        let wrong: Vec<WrongSetting> = join_all(asked).await.into_iter().flatten().collect();
+        let requests = nodes.iter().map(|node| self.request_settings(held, within, token, node));
+        let wrong: Vec<WrongSetting> = join_all(requests).await.into_iter().flatten().collect();
         let answered = wrong.iter().filter(|wrong| wrong.unanswered.is_none());
         let fields: BTreeSet<(&str, &str)> = answered.map(|wrong| (&*wrong.path, &*wrong.field)).collect();
         for values in fields.into_iter().filter_map(|(path, field)| held.values_of(path, field)) {
@@ -242,8 +242,8 @@ async fn read(client: &Client, setting: &Setting, state: State) -> Result<Respon
 }
 
 async fn answered<T>(request: impl Future<Output = Result<T, ClientError>>) -> Result<T> {
-    let response = tokio::time::timeout(ANSWERED_WITHIN, request).await;
-    Ok(response.explain(|_| format!("none within {} s", ANSWERED_WITHIN.as_secs()))??)
+    let response = tokio::time::timeout(RESPONSE_WITHIN, request).await;
+    Ok(response.explain(|_| format!("none within {} s", RESPONSE_WITHIN.as_secs()))??)
 }
 
 #[cfg(test)]

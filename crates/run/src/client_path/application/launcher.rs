@@ -72,7 +72,7 @@ impl Launcher {
         &self.command
     }
 
-    pub fn why_no_service_account(&self) -> Option<String> {
+    pub fn service_account_error(&self) -> Option<String> {
         let error = self.view.as_ref()?.as_ref().err()?;
         Some(format!("this machine allows no mount at {SERVICE_ACCOUNT} ({error})"))
     }

@@ -120,11 +120,11 @@ impl RunningApplication {
         let mut rejected = None;
         loop {
             let missing = self.ledger.missing();
-            let why_ended = self.supervision().why_ended.clone();
+            let exit_description = self.supervision().exit_description.clone();
             rejected = rejected.or(missing.as_ref().map(|_| Instant::now()));
             let is_late = began.elapsed() > STARTS_WITHIN
                 || !self.ledger.is_served() && rejected.is_some_and(|at| at.elapsed() > REJECTED_FOR_MAX);
-            let what = match why_ended {
+            let what = match exit_description {
                 // A short job may end before anyone has looked. The judge reads how it ended.
                 _ if self.works() => return Ok(()),
                 Some(reason) => reason,
@@ -147,7 +147,7 @@ impl RunningApplication {
         if self.ledger.has_sent_requests() {
             return None;
         }
-        let login = match (&self.spec.login, self.launchers[0].why_no_service_account()) {
+        let login = match (&self.spec.login, self.launchers[0].service_account_error()) {
             (None, _) => {
                 ", and needs --app-login if it logs in as a pod, with a JWT or with a certificate".into()
             }

@@ -37,7 +37,7 @@ pub struct Supervision {
     /// The failed starts in a row since its route last did not serve.
     failures: usize,
     pub is_healthy: Option<bool>,
-    pub why_ended: Option<String>,
+    pub exit_description: Option<String>,
 }
 
 impl Supervision {
@@ -55,7 +55,7 @@ impl Supervision {
             restart_at: None,
             failures: 0,
             is_healthy: None,
-            why_ended: None,
+            exit_description: None,
         }
     }
 }
@@ -75,7 +75,7 @@ impl RunningApplication {
         supervision.started = Instant::now();
         supervision.restart_at = None;
         supervision.is_healthy = None;
-        supervision.why_ended = None;
+        supervision.exit_description = None;
         match self.launchers[supervision.token].start() {
             Ok(instance) => supervision.instance = Some(instance),
             Err(error) => self.note_harness_error(supervision, &error),
@@ -104,7 +104,7 @@ impl RunningApplication {
         let reason = format!("{} could not be run: {error}", self.spec.id);
         self.ledger.journal.write(Event::HarnessError { reason });
         supervision.instance = None;
-        supervision.why_ended = Some(error.to_string());
+        supervision.exit_description = Some(error.to_string());
     }
 
     pub fn is_job(&self) -> bool {
@@ -184,7 +184,7 @@ impl RunningApplication {
     fn note_exit(&self, supervision: &mut Supervision, Exit { how, is_success }: Exit) {
         supervision.instance = None;
         supervision.exited = Some(Instant::now());
-        supervision.why_ended = Some(format!("it ended with {how}"));
+        supervision.exit_description = Some(format!("it ended with {how}"));
         supervision.is_job |= is_success && supervision.starts == 1 && self.may_be_job();
         supervision.failures = if is_success && supervision.is_job { 0 } else { supervision.failures + 1 };
         // The first failure may be that of the fault.

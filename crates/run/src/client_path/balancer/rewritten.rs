@@ -123,7 +123,7 @@ where
         let Err(error) = probed.unwrap_or_else(|_| Err("it does not respond".into())) else {
             return Ok(());
         };
-        if let Some(ended) = process.why_ended() {
+        if let Some(ended) = process.exit_description() {
             return Err(ended.into());
         }
         if began.elapsed() >= within {

@@ -24,7 +24,7 @@ pub struct ProbeResponse {
     pub status: Option<u16>,
 }
 
-const NO_ANSWER: ProbeResponse = ProbeResponse { granted: None, status: None };
+const NO_RESPONSE: ProbeResponse = ProbeResponse { granted: None, status: None };
 
 impl ProbeRequest {
     /// Asks whether the token is valid. This counts as one use.
@@ -66,7 +66,7 @@ impl ProbeRequest {
     pub async fn send(&self, client: &Client, within: Duration) -> ProbeResponse {
         let client = self.token.as_ref().map_or_else(|| client.clone(), |token| client.with_token(token));
         let call = client.call(self.method.clone(), &self.path, self.body.as_ref());
-        let Ok(Ok(response)) = tokio::time::timeout(within, call).await else { return NO_ANSWER };
+        let Ok(Ok(response)) = tokio::time::timeout(within, call).await else { return NO_RESPONSE };
         let granted = match response.status {
             200..=299 => Some(true),
             status if self.refusals.contains(&status) => Some(false),

@@ -82,38 +82,39 @@ pub async fn compare_nodes(
     }
     let compared = paths.len() as u32;
     let asked_ms = journal.now_ms();
-    let mut asked: Vec<TimedResponses> =
+    let mut per_path: Vec<TimedResponses> =
         paths.into_iter().map(|path| TimedResponses { path, rounds: Vec::new() }).collect();
     let mut late = Vec::new();
     let mut short_lists = Vec::new();
     for attempt in 0..=AGAIN {
-        let paths: Vec<&str> = asked.iter().map(|asked| asked.path.as_str()).collect();
+        let paths: Vec<&str> = per_path.iter().map(|timed| timed.path.as_str()).collect();
         let began_ms = journal.now_ms();
         let responses = read_from_all(&clients, &paths).await;
         let round = (began_ms, journal.now_ms());
         if attempt == 0 {
             short_lists = short(&there, listed, &paths, &responses, asked_ms);
         }
-        asked.iter_mut().zip(responses).for_each(|(asked, replies)| asked.rounds.push((round, replies)));
-        let (settled, differing): (Vec<_>, Vec<_>) = asked.into_iter().partition(TimedResponses::is_agreed);
-        late.extend(settled.into_iter().filter(|asked| asked.rounds.len() > 1));
-        asked = differing;
-        if asked.is_empty() || attempt == AGAIN {
+        per_path.iter_mut().zip(responses).for_each(|(timed, replies)| timed.rounds.push((round, replies)));
+        let (settled, differing): (Vec<_>, Vec<_>) =
+            per_path.into_iter().partition(TimedResponses::is_agreed);
+        late.extend(settled.into_iter().filter(|timed| timed.rounds.len() > 1));
+        per_path = differing;
+        if per_path.is_empty() || attempt == AGAIN {
             break;
         }
         tokio::time::sleep(AGAIN_AFTER).await;
     }
     let settled_late = late.len() as u32;
-    let mut late: Vec<LateAgreement> = late.iter().filter_map(|asked| asked.late(&there)).collect();
+    let mut late: Vec<LateAgreement> = late.iter().filter_map(|timed| timed.late(&there)).collect();
     late.sort_by(|a, b| b.at_least_ms.total_cmp(&a.at_least_ms));
     late.truncate(LATE_MAX);
     journal.write(Event::NodesCompared {
         compared,
         settled_late,
         left_out: walked.left_out.iter().map(|(what, reason)| format!("{what}: {reason}")).collect(),
-        differences: asked
+        differences: per_path
             .iter()
-            .filter_map(|asked| Some(asked.difference(&there, asked.rounds.last()?)))
+            .filter_map(|timed| Some(timed.difference(&there, timed.rounds.last()?)))
             .collect(),
         details: ComparisonDetails { absent, late, short_lists },
     });
@@ -257,11 +258,11 @@ mod tests {
     /// A server with a role and a secret. `ttl` is the time to live that it reports for the role.
     async fn server(ttl: u64) -> Scripted {
         let mut requests = 0;
-        let mut asked = 0;
+        let mut role_reads = 0;
         Scripted::start(move |what, _| {
             requests += 1;
-            asked += u64::from(what == "GET auth/approle/role/reader");
-            let shown = if ttl == CATCHES_UP { 60 + u64::from(asked <= 2) } else { ttl };
+            role_reads += u64::from(what == "GET auth/approle/role/reader");
+            let shown = if ttl == CATCHES_UP { 60 + u64::from(role_reads <= 2) } else { ttl };
             let list = |keys: &[&str]| json!({ "request_id": requests, "data": { "keys": keys } });
             let get = |parameters: Value| json!({ "get": { "parameters": parameters } });
             let listed = json!([{ "name": "list", "in": "query", "required": true }]);

@@ -236,14 +236,14 @@ impl Join {
         }
         let of_entry =
             if self.has_values { AuditMatchKey::of_entry_of_values } else { AuditMatchKey::of_entry };
-        let asked = of_entry(mount, &entry.request.path, &entry.request.operation);
-        let Some(asked) = asked else { return };
-        let Some(of_path) = self.by_path.get_mut(&asked) else { return };
+        let audited = of_entry(mount, &entry.request.path, &entry.request.operation);
+        let Some(audited) = audited else { return };
+        let Some(of_path) = self.by_path.get_mut(&audited) else { return };
         let (_, has_request, has_answer) =
             of_path.unsettled.entry(Box::from(&*entry.request.id)).or_insert((self.now_us, false, false));
         *has_request |= is_request;
         *has_answer |= is_answer;
-        if asked.is_of_tenants() {
+        if audited.is_of_tenants() {
             self.look_at_fields(&entry, false);
         }
     }

@@ -128,8 +128,8 @@ mod tests {
         let journal = Journal::create(&folder.journal(), Instant::now()).unwrap();
         let remains =
             RunFiles { nodes: vec![], kv_mount: "secret".into(), stored: "sys/policy/tenant-".into() };
-        let asked = RequiredScans { audit: true, secrecy: true };
-        let look = || look_at_rest(&folder, remains.clone(), asked, &journal, || false);
+        let required = RequiredScans { audit: true, secrecy: true };
+        let look = || look_at_rest(&folder, remains.clone(), required, &journal, || false);
         look().await.unwrap();
         assert_eq!(fs::read_to_string(folder.journal()).unwrap(), "", "there are no secrets yet");
         let secrets = r#"{"access":{"root_token":"s.0123456789","unseal_keys":[],"tenants":[]},"canary":"vqc0123456789ab"}"#;

@@ -436,7 +436,7 @@ impl<'f> Walk<'_, 'f> {
                     }
                 }
                 layer.is_open = layer.variables.keys().any(|name| name.contains('{') || name == "free_form");
-                self.visit.facts.push(if task.runs == Truth::Yes { layer } else { layer.doubted() });
+                self.visit.facts.push(if task.runs == Truth::Yes { layer } else { layer.made_uncertain() });
             }
             Module::Template | Module::Copy | Module::Edit => self.visit.tasks.push(task),
             _ if frame.is_reaction => {}
@@ -454,7 +454,7 @@ impl<'f> Walk<'_, 'f> {
         for source in found {
             self.visit.files.insert(source.file.clone());
             let layer = self.files.file_layer(source);
-            scope.push(if task.is_sure_of(&["file", "free_form"]) { layer } else { layer.doubted() });
+            scope.push(if task.is_sure_of(&["file", "free_form"]) { layer } else { layer.made_uncertain() });
         }
         scope
     }
