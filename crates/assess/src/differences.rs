@@ -84,8 +84,11 @@ fn not_run(Variant { deployment, plan, .. }: &Variant) -> Option<Difference> {
         .iter()
         .filter(|client| !plan.clients.contains(&client.id))
         .map(|client| &client.source);
-    let rules = deployment.rules.iter().filter(|_| !plan.has_rules).flat_map(|rules| &rules.sources);
-    let missing = servers.chain(balancer).chain(clients).chain(rules).filter(|source| !is_given(source));
+    let mut sources: Vec<_> = servers.chain(balancer).chain(clients).collect();
+    if !plan.has_rules {
+        sources.extend(deployment.rules.iter().flat_map(|rules| &rules.sources));
+    }
+    let missing = sources.into_iter().filter(|source| !is_given(source));
     let found = FileDifference::decisive("A file of a program reached no drill.", "all that it configures");
     Some(Difference::new(found).at(missing.map(whole))).filter(|difference| !difference.locations.is_empty())
 }

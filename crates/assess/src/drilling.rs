@@ -268,10 +268,11 @@ impl Session<'_> {
     fn compare_with(&self, old: &Variant, new: &Variant) -> Change {
         let differs = !old.plan.has_same_files(&new.plan)
             || old.deployment.facts.unseal.value() != new.deployment.facts.unseal.value();
-        let pairs = new.events().flat_map(|event| [(old, event), (new, event)]);
-        let pairs =
-            pairs.chain([[(old, Event::LeaderLost), (new, Event::LeaderLost)]; PAIRS_MIN - 1].concat());
-        self.bench.run("drills", [(old, Event::Rollout)].into_iter().chain(pairs).filter(|_| differs));
+        if differs {
+            let paired_events = new.events().chain([Event::LeaderLost; PAIRS_MIN - 1]);
+            let pairs = paired_events.flat_map(|event| [(old, event), (new, event)]);
+            self.bench.run("drills", [(old, Event::Rollout)].into_iter().chain(pairs));
+        }
         rollout::confirm(&self.bench, old);
         let events: BTreeSet<_> = new.events().chain(Event::GUARDS).collect();
         let comparisons = if differs {

@@ -140,12 +140,12 @@ impl DrillResult {
             let reason = "the leader needed no more room while its disk was full".to_owned();
             return Err(Unusable { reason, remedy: Remedy::AnotherRun });
         }
-        let clients = plan
-            .clients
-            .iter()
-            .filter(|_| has_route)
-            .map(|id| client_result(id, run, &meter).ok_or_else(|| unmeasured(id)));
-        let mut clients = clients.collect::<Result<Vec<_>, _>>()?;
+        let mut clients = Vec::new();
+        if has_route {
+            for id in &plan.clients {
+                clients.push(client_result(id, run, &meter).ok_or_else(|| unmeasured(id))?);
+            }
+        }
         // A client without a listener shows only by its secret that it needs the node that is lost.
         let hold_s = drill.hold.0.as_secs_f64();
         if drill.event == Event::LeaderLost && ingress.is_some_and(|route| route.seconds < hold_s / 4.0) {

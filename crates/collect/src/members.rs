@@ -42,17 +42,16 @@ impl Lists {
         let watched = entries(&self.autopilot["servers"]).map(|(_, server)| {
             self.member(text(&server["id"]).unwrap_or_default(), server, server["status"] != "non-voter")
         });
-        let running = items(&self.running["nodes"]).iter().filter(|_| !is_raft).map(|node| Member {
+        let running = items(&self.running["nodes"]).iter().map(|node| Member {
             id: self.name(node),
             votes: true,
             is_alive: Some(true),
             version: text(&node["version"]),
         });
-        let lists = [
-            (RAFT, configured.collect::<Vec<_>>()),
-            (AUTOPILOT, watched.collect()),
-            (RUNNING, running.collect()),
-        ];
+        let mut lists = vec![(RAFT, configured.collect::<Vec<_>>()), (AUTOPILOT, watched.collect())];
+        if !is_raft {
+            lists.push((RUNNING, running.collect()));
+        }
         lists.into_iter().find(|(_, members)| !members.is_empty())
     }
 

@@ -151,8 +151,10 @@ impl Sources {
             return None;
         }
         let deployment = self.deployment.as_ref()?;
-        let has_files = deployment.facts.configuration.value() != Some(&Configuration::Defaults);
-        let texts = deployment.server.hosts.iter().filter(|_| has_files).flat_map(|host| {
+        if deployment.facts.configuration.value() == Some(&Configuration::Defaults) {
+            return Some(String::new());
+        }
+        let texts = deployment.server.hosts.iter().flat_map(|host| {
             host.configuration
                 .iter()
                 .map(|file| &file.text)

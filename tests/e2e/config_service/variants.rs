@@ -158,8 +158,8 @@ pub fn prove(testbed: Testbed) -> Result<(), Failed> {
     // Known differences and cases that cannot be tested have no answers to change.
     let has_nothing = |case: &str| case.starts_with("config-service/document/");
     let error = proofs.iter().flat_map(|proof| {
-        let skipped = proof.skipped.iter().filter(|_| !has_nothing(proof.case)).cloned();
-        proof.missed.iter().cloned().chain(skipped).map(|reason| format!("{}: {reason}", proof.case))
+        let skipped = if has_nothing(proof.case) { None } else { proof.skipped.as_ref() };
+        proof.missed.iter().chain(skipped).map(|reason| format!("{}: {reason}", proof.case))
     });
     let error: Vec<_> = error.collect();
     if error.is_empty() { Ok(()) } else { Err(error.join("\n").into()) }

@@ -17,8 +17,8 @@ pub async fn applied_and_500(asked: Asked, ctx: Arc<State>) -> Answer {
 }
 
 pub async fn applied_and_closed(asked: Asked, ctx: Arc<State>) -> Answer {
-    let response = ctx.forward(&asked).await;
-    response.filter(|_| !(asked.is_write() && ctx.one_in(5)))
+    let response = ctx.forward(&asked).await?;
+    if asked.is_write() && ctx.one_in(5) { None } else { Some(response) }
 }
 
 pub async fn closed_unapplied(asked: Asked, ctx: Arc<State>) -> Answer {

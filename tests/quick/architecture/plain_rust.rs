@@ -62,12 +62,20 @@ fn a_let_binds_one_value() {
     assert!(wrong.is_empty(), "use one `let` for each value:\n{}", wrong.join("\n"));
 }
 
+fn files_with(code: &str) -> Vec<PathBuf> {
+    editable_files().into_iter().filter(|(_, text)| text.contains(code)).map(|(path, _)| path).collect()
+}
+
 #[test]
 fn a_list_is_made_by_collect() {
-    let files = editable_files();
-    let wrong = files.iter().filter(|(_, text)| text.contains(concat!("Vec::from", "_iter(")));
-    let wrong: Vec<_> = wrong.map(|(path, _)| path).collect();
+    let wrong = files_with(concat!("Vec::from", "_iter("));
     assert!(wrong.is_empty(), "use `collect` in {wrong:?}");
+}
+
+#[test]
+fn a_condition_is_not_written_as_a_filter() {
+    let wrong = files_with(concat!(".filter(", "|_|"));
+    assert!(wrong.is_empty(), "a filter ignores its item, so use `if` in {wrong:?}");
 }
 
 #[test]

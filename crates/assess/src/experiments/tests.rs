@@ -101,8 +101,11 @@ fn a_guard_that_is_worse_in_only_some_runs_keeps_the_fix_out() {
 
 #[test]
 fn a_guard_that_did_not_run_keeps_the_fixes_out() {
-    assert_eq!(in_patch(|run| helpful(run).filter(|_| run.event != Event::LeaderSlow)), [false, false]);
-    assert_eq!(in_patch(|run| helpful(run).filter(|_| run.event != Event::SlowLink)), [false, false]);
+    let without_slow_leader =
+        in_patch(|run| if run.event == Event::LeaderSlow { None } else { helpful(run) });
+    assert_eq!(without_slow_leader, [false, false]);
+    let without_slow_link = in_patch(|run| if run.event == Event::SlowLink { None } else { helpful(run) });
+    assert_eq!(without_slow_link, [false, false]);
 }
 
 #[test]

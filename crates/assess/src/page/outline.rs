@@ -147,8 +147,8 @@ impl Outline<'_> {
             &mut statements,
         )?
         .summary;
-        let past =
-            statements.all.into_iter().filter(|_| record.history.is_some()).map(|statement| statement.text);
+        let past = if record.history.is_some() { statements.all } else { Vec::new() };
+        let past = past.into_iter().map(|statement| statement.text);
         let unknown = unread_of_cluster(record).into_iter().map(|difference| difference.done);
         Some(Main.titled(
             "The running cluster",

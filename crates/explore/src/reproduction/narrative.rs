@@ -27,20 +27,31 @@ pub fn request_line(request: &Request) -> String {
 fn line(request: &Request, label: &dyn Fn(&Reference) -> String) -> String {
     let (path, body) =
         request.resolve(&|reference| Some(label(reference).into()), str::to_owned).unwrap_or_default();
-    let parts = [
-        Some(format!("{} {path}", request.operation.method.name())),
-        body.filter(|_| request.fields().next().is_some()).as_ref().map(shown),
-        request.token.as_ref().map(|token| format!("with {}", label(token))),
-        request
-            .certificate
-            .as_ref()
-            .map(|data| format!("showing {}", label(&data.step.at(&["certificate"])))),
-        request.is_form.then(|| "as a form".to_owned()),
-        request.namespace.map(|namespace| format!("in the namespace {namespace}")),
-        request.wrap_seconds.map(|seconds| format!("wrapped for {seconds} s")),
-        (request.node == Role::Standby).then(|| "at the standby".to_owned()),
-    ];
-    parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    let mut parts = vec![format!("{} {path}", request.operation.method.name())];
+    if let Some(body) = &body
+        && request.fields().next().is_some()
+    {
+        parts.push(shown(body));
+    }
+    if let Some(token) = &request.token {
+        parts.push(format!("with {}", label(token)));
+    }
+    if let Some(certificate) = &request.certificate {
+        parts.push(format!("showing {}", label(&certificate.step.at(&["certificate"]))));
+    }
+    if request.is_form {
+        parts.push("as a form".to_owned());
+    }
+    if let Some(namespace) = request.namespace {
+        parts.push(format!("in the namespace {namespace}"));
+    }
+    if let Some(seconds) = request.wrap_seconds {
+        parts.push(format!("wrapped for {seconds} s"));
+    }
+    if request.node == Role::Standby {
+        parts.push("at the standby".to_owned());
+    }
+    parts.join(" ")
 }
 
 pub fn steps(case: &Case, evidence: &Responses) -> Vec<String> {

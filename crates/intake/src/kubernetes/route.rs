@@ -54,10 +54,11 @@ pub fn add<'o>(
     }
     let usable: Vec<_> = direct.into_iter().filter(|way| way.is_for_any_client()).collect();
     let is_exposed = |way: &&Way| matches!(way.written.text("spec.type"), Some("LoadBalancer" | "NodePort"));
-    let from_outside = routed
-        .iter()
-        .filter(|way| way.is_for_any_client())
-        .chain(usable.iter().filter(is_exposed).filter(|_| routed.is_empty()));
+    let from_outside: Vec<_> = if routed.is_empty() {
+        usable.iter().filter(is_exposed).collect()
+    } else {
+        routed.iter().filter(|way| way.is_for_any_client()).collect()
+    };
     let clients = server.clients();
     let is_used = |way: &&Way| {
         clients.iter().any(|client| client.object.kind == "Deployment" && client.service == way.service)
@@ -66,8 +67,8 @@ pub fn add<'o>(
     let of_all = choose(server, inside.collect()).unwrap_or_default();
     let of_clients = choose(server, usable.iter().filter(is_used).collect());
     deployed.facts.leader_service =
-        from_outside.clone().chain(&usable).find_map(|way| way.leader_service(server));
-    deployed.facts.route = match choose(server, from_outside.collect()) {
+        from_outside.iter().copied().chain(&usable).find_map(|way| way.leader_service(server));
+    deployed.facts.route = match choose(server, from_outside) {
         Some(route) => {
             if route.value() == Some(&Route::Leader)
                 && of_clients.is_some_and(|inside| inside.value() != route.value())

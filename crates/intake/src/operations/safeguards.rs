@@ -137,7 +137,10 @@ fn kept(job: &BackupJob, deployment: &Deployment, tree: &Tree) -> Option<Uncerta
 }
 
 fn link_bucket(upload: &Upload, deployment: &mut Deployment) -> Option<()> {
-    let buckets = deployment.operations.notes.recovery.buckets.iter().filter(|_| upload.is_only);
+    if !upload.is_only {
+        return None;
+    }
+    let buckets = deployment.operations.notes.recovery.buckets.iter();
     let named = only(buckets.clone().filter(|bucket| bucket.name.is_some() && bucket.name == upload.bucket));
     let may_be_it =
         |bucket: &&Bucket| bucket.is_named_for_backups && (bucket.name.is_none() || upload.bucket.is_none());

@@ -113,6 +113,9 @@ fn stanza_type(entry: SheetEntry) -> Result<String> {
 }
 
 fn audit(entry: SheetEntry) -> Result<Vec<Located<AuditDevice>>> {
+    if entry.value == "none" {
+        return Ok(Vec::new());
+    }
     let device = |(item, number): (SheetEntry, usize)| {
         // The file names no folders, so two files are not claimed to share a disk.
         let file = AuditDevice::File(format!("audit-{number}").into());
@@ -120,7 +123,7 @@ fn audit(entry: SheetEntry) -> Result<Vec<Located<AuditDevice>>> {
         let value = item.one_of("audit device", &devices.map(|device| (device.name(), device)))?;
         Ok(Located { value, location: entry.location() })
     };
-    entry.items().filter(|_| entry.value != "none").zip(1..).map(device).collect()
+    entry.items().zip(1..).map(device).collect()
 }
 
 fn monitoring(entry: SheetEntry) -> Result<Monitoring> {

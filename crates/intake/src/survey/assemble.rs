@@ -116,8 +116,10 @@ fn with_facts(
         deployment.facts.version = Fact::Stated(release.version_and_edition(), deployment.location.clone());
     }
     add_details(&mut deployment, &nodes, tree);
-    let loose = files.iter().filter(|_| is_plain).filter_map(|file| file.source());
-    let beside: Vec<_> = installed.iter().chain(loose).collect();
+    let mut beside: Vec<_> = installed.iter().collect();
+    if is_plain {
+        beside.extend(files.iter().filter_map(|file| file.source()));
+    }
     deployment.server.hosts = hosts::hosts(&deployment, &nodes, found, &beside);
     crate::non_voters::settle(&mut deployment);
     name_unit(&mut deployment);

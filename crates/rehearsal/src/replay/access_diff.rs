@@ -88,13 +88,11 @@ impl Pair<'_> {
             found.push((Lost, "gets another value".to_owned()));
         }
         // Only a client that really sends a parameter misses it.
-        for name in
-            after.ignored.difference(&before.ignored).filter(|_| self.request.purpose != Purpose::Rule)
-        {
-            found.push((
-                if is_restriction(name) { Gained } else { Same },
-                format!("the parameter `{name}` is ignored"),
-            ));
+        if self.request.purpose != Purpose::Rule {
+            for name in after.ignored.difference(&before.ignored) {
+                let kind = if is_restriction(name) { Gained } else { Same };
+                found.push((kind, format!("the parameter `{name}` is ignored")));
+            }
         }
         let traits = before.traits.iter().filter(|(_, was)| !was.is_null()).filter_map(|(name, was)| {
             let is = after.traits.get(name).filter(|is| !is_about(was, is))?;

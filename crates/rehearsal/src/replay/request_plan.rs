@@ -193,14 +193,16 @@ impl<'s> Plan<'s> {
             if is_never_sent(&request, rules.old) || ends_the_operator {
                 request = Request::bare(Operation::Capabilities, request.path);
             }
-            let roles =
-                rules.objects.uses(&request.path).iter().filter(|used| used.operation == Operation::ReadRole);
-            let is_given = logged.outcome == auditlog::LoggedOutcome::Succeeded;
-            self.add(number, Source::Behind { times: logged.times }, roles.filter(|_| is_given).cloned());
-            let is_read = is_given && !request.operation.writes();
-            let readers = if is_read { stand_ins.get(&number) } else { None };
-            for stand_in in readers.into_iter().flatten() {
-                self.add(*stand_in, Source::Behind { times: logged.times }, [request.clone()]);
+            if logged.outcome == auditlog::LoggedOutcome::Succeeded {
+                let source = Source::Behind { times: logged.times };
+                let uses = rules.objects.uses(&request.path);
+                let roles = uses.iter().filter(|used| used.operation == Operation::ReadRole);
+                self.add(number, source, roles.cloned());
+                if !request.operation.writes() {
+                    for stand_in in stand_ins.get(&number).into_iter().flatten() {
+                        self.add(*stand_in, source, [request.clone()]);
+                    }
+                }
             }
             let source = Source::Log { times: logged.times, outcome: logged.outcome };
             self.probes.push(Probe { client: number, request, fallback: fallback.map(Box::new), source });

@@ -164,8 +164,8 @@ impl<'g> Evidence<'g> {
 
     fn consequence(&self, edit: &Edit, accepted_by: &str, names: &Names) -> Consequence {
         let of_grant = |all: &[Described]| {
-            let all = all.iter().filter(|_| matches!(self.kind, Gained | MayGain));
-            first_of(all.map(|one| described(one, names)).collect())
+            let granted = if matches!(self.kind, Gained | MayGain) { all } else { &[] };
+            first_of(granted.iter().map(|one| described(one, names)).collect())
         };
         let own = Described { title: edit.title.clone(), settings: edit.settings.clone() };
         let named = self.impacts.iter().flat_map(|impact| &impact.clients).map(|(name, _)| name);

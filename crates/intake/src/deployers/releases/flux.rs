@@ -39,13 +39,9 @@ impl Cluster<'_> {
             let mut found = named.cloned().map(Object::new).filter(|object| {
                 object.is(kind, name, namespace) && agree(object.origin.environment(self.files), environment)
             });
-            let content = |object: &Object| {
-                object
-                    .node
-                    .at("spec.url")
-                    .filter(|_| kind == "HelmRepository")
-                    .unwrap_or(&object.node)
-                    .to_json()
+            let content = |object: &Object| match object.node.at("spec.url") {
+                Some(url) if kind == "HelmRepository" => url.to_json(),
+                _ => object.node.to_json(),
             };
             found.next().filter(|first| found.all(|other| content(&other) == content(first)))
         })

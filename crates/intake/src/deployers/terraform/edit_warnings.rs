@@ -126,23 +126,24 @@ pub fn add(cluster: &[&Machines], stack: &Stack, settings: &Settings, deployed: 
     let scripts: Vec<_> = cluster.iter().map(|machines| boot_scripts(machines, stack)).collect();
     for (machines, of_machines) in cluster.iter().zip(&scripts) {
         let Some(first) = of_machines.first() else { continue };
-        let sharing = cluster.iter().zip(&scripts).filter_map(|(other, theirs)| {
-            if theirs.iter().any(|script| script.location(1) == first.location(1)) {
-                Some(*other)
-            } else {
-                None
-            }
-        });
+        let sharing: Vec<_> = cluster
+            .iter()
+            .zip(&scripts)
+            .filter(|(_, theirs)| theirs.iter().any(|script| script.location(1) == first.location(1)))
+            .map(|(other, _)| *other)
+            .collect();
         let effect = EditEffect::of_boot_script(machines, stack);
-        let text = effect.warning("an edit of the boot script", &sharing.collect::<Vec<_>>(), settings);
+        let text = effect.warning("an edit of the boot script", &sharing, settings);
         if effect != EditEffect::Nothing && !deployed.assumptions.contains(&text) {
             deployed.assumptions.push(text.clone());
         }
+        let mut sources: Vec<_> = of_machines.iter().collect();
         // Without provisioners, it is the boot script that brings the other texts.
-        let brought = deployed.configurations.iter().flatten().map(|text| &text.source);
-        let brought =
-            brought.chain(&deployed.installed).filter(|_| of_machines.len() == machines.scripts.len());
-        for source in of_machines.iter().chain(brought) {
+        if of_machines.len() == machines.scripts.len() {
+            sources.extend(deployed.configurations.iter().flatten().map(|text| &text.source));
+            sources.extend(&deployed.installed);
+        }
+        for source in sources {
             let start = source.location(1);
             let end = source.location(source.text.lines().count().max(1));
             let warning = EditWarning { file: start.file, lines: start.line..=end.line, text: text.clone() };

@@ -80,9 +80,11 @@ impl Evidence<'_> {
     /// Whether a PKI role issues for a name that another role has, or with which a certificate may log in.
     fn issues_known_names(&self, role: &Value) -> bool {
         let domains = strings(&role["allowed_domains"]);
-        let below =
-            domains.iter().filter(|_| role["allow_subdomains"] == true).map(|domain| format!("*.{domain}"));
-        let issued: Vec<_> = below.chain(domains.clone()).chain(strings(&role["allowed_uri_sans"])).collect();
+        let mut issued = strings(&role["allowed_uri_sans"]);
+        if role["allow_subdomains"] == true {
+            issued.extend(domains.iter().map(|domain| format!("*.{domain}")));
+        }
+        issued.extend(domains);
         let is_issued = |name: &String| issued.iter().any(|pattern| fits_glob(pattern, name));
         let is_for_clients = role["client_flag"] != false;
         let mut logins =

@@ -422,8 +422,8 @@ impl<'r> Reader<'r> {
         for id in &changed {
             // The API returns everything else.
             let stored = [&old, &new].map(|side| {
-                let items =
-                    side.get(*id).into_iter().filter(|_| !has_groups).flat_map(|item| protobuf(item, 2));
+                let entity = if has_groups { None } else { side.get(*id) };
+                let items = entity.into_iter().flat_map(|item| protobuf(item, 2));
                 let secrets =
                     items.flat_map(|any| protobuf(any, 2)).flat_map(|entity| protobuf(entity, MFA_SECRETS));
                 let secrets: BTreeSet<_> = secrets.map(|secret| BASE64_STANDARD.encode(secret)).collect();
@@ -457,11 +457,11 @@ impl<'r> Reader<'r> {
     async fn finish(mut self) -> Vec<Object> {
         let mut other_names: BTreeMap<String, String> = BTreeMap::new();
         for (id, object) in &self.objects {
-            let stored = object.stored.iter().filter(|_| matches!(object.subject, Subject::Token));
-            let names = stored
-                .flat_map(|token| [&token["accessor"], &token["cubbyhole_id"]])
-                .filter_map(Value::as_str);
-            other_names.extend(names.map(|name| (name.to_owned(), id.clone())));
+            if let Subject::Token = object.subject {
+                let names =
+                    object.stored.iter().flat_map(|token| [&token["accessor"], &token["cubbyhole_id"]]);
+                other_names.extend(names.filter_map(Value::as_str).map(|name| (name.to_owned(), id.clone())));
+            }
             if let Subject::Secret(mount, _) = &object.subject {
                 other_names.entry(format!("{}data/", mount.path)).or_insert(id.clone());
             }

@@ -162,8 +162,8 @@ fn backend(sections: &Sections, index: usize, fronts: &[&Section]) -> Backend {
     };
     let options = || section.servers().chain(sections.applying(index, "default-server http-check"));
     let verifies = options().flat_map(|line| line.values("verify")).next() != Some("none");
-    let names = options().flat_map(|line| line.values("verifyhost check-sni sni")).filter(|_| verifies);
-    let names = names
+    let names = options()
+        .flat_map(|line| line.values("verifyhost check-sni sni"))
         .filter(|name| !name.contains("_sni"))
         .map(|name| name.trim_start_matches("str(").trim_end_matches(')'));
     let mut defaults = fronts.iter().flat_map(|front| front.with("default_backend"));
@@ -172,7 +172,7 @@ fn backend(sections: &Sections, index: usize, fronts: &[&Section]) -> Backend {
         servers: section.servers().filter_map(server).collect(),
         binds: fronts.iter().flat_map(|front| front.with("bind")).flat_map(binds).collect(),
         public_name: fronts.iter().find_map(|front| public_name(front, section.name())),
-        verified_names: names.filter_map(matching_name).collect(),
+        verified_names: if verifies { names.filter_map(matching_name).collect() } else { Vec::new() },
         rank: defaults.any(|line| line.word(1) == section.name()).into(),
     }
 }
