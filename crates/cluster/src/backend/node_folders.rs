@@ -34,8 +34,11 @@ impl DiskNeeds {
         for disk in Disk::ALL {
             let at = root.join(disk.folder());
             let is_filled = self.filled.contains(&disk);
-            if self.failing.contains(&disk) {
-                disks.push((disk, MountedDisk::on_device(&at, is_filled)?.into()));
+            let can_fail = self.failing.contains(&disk);
+            if can_fail && is_filled {
+                disks.push((disk, MountedDisk::on_small_device(&at)?.into()));
+            } else if can_fail {
+                disks.push((disk, MountedDisk::on_device(&at)?.into()));
             } else if is_filled {
                 disks.push((disk, MountedDisk::mount(&at)?.into()));
             }

@@ -49,9 +49,18 @@ impl MountedDisk {
         self.device.is_some()
     }
 
-    /// A disk that can fail and lose power. It is small if it will also be filled.
-    pub(crate) fn on_device(at: &Path, is_filled: bool) -> io::Result<Self> {
-        let device = LoopDisk::mount(at, if is_filled { SIZE_BYTES } else { LARGE_SIZE_BYTES })?;
+    /// A disk that can fail and lose power.
+    pub(crate) fn on_device(at: &Path) -> io::Result<Self> {
+        Self::on_device_of_size(at, LARGE_SIZE_BYTES)
+    }
+
+    /// A disk that can fail and lose power, and is small enough to be filled.
+    pub(crate) fn on_small_device(at: &Path) -> io::Result<Self> {
+        Self::on_device_of_size(at, SIZE_BYTES)
+    }
+
+    fn on_device_of_size(at: &Path, size_bytes: u64) -> io::Result<Self> {
+        let device = LoopDisk::mount(at, size_bytes)?;
         let disk = Self { at: at.to_owned(), is_mounted: AtomicBool::new(true), device: Some(device.into()) };
         disk.device()?.make_empty()?;
         Ok(disk)

@@ -96,12 +96,22 @@ pub(super) fn compare(night: &Night, item: &ItemRuns) -> Option<BenchmarkRow> {
     } else {
         None
     };
-    let rows = [
-        Some(compare_with(night, item, metric, turns_ms(metric), true)),
-        earlier.map(|earlier| compare_with(night, item, metric, earlier.outages_ms.clone(), false)),
-        value_ms(Rerouting, first).map(|_| compare_with(night, item, Rerouting, turns_ms(Rerouting), true)),
-    ];
-    rows.into_iter().flatten().min_by_key(|row| (row.outcome, !row.is_unsettled))
+    let mut rows = vec![compare_with(night, item, metric, turns_ms(metric), MeasuredIn::AlternatingRuns)];
+    if let Some(earlier) = earlier {
+        rows.push(compare_with(night, item, metric, earlier.outages_ms.clone(), MeasuredIn::EarlierNights));
+    }
+    if value_ms(Rerouting, first).is_some() {
+        rows.push(compare_with(night, item, Rerouting, turns_ms(Rerouting), MeasuredIn::AlternatingRuns));
+    }
+    rows.into_iter().min_by_key(|row| (row.outcome, !row.is_unsettled))
+}
+
+/// Where a baseline comes from.
+#[derive(Clone, Copy, PartialEq)]
+enum MeasuredIn {
+    /// They took turns with tonight's runs, so an overloaded machine has slowed both sides.
+    AlternatingRuns,
+    EarlierNights,
 }
 
 fn compare_with(
@@ -109,10 +119,10 @@ fn compare_with(
     item: &ItemRuns,
     metric: Measure,
     baseline_ms: Vec<f64>,
-    took_turns: bool,
+    measured_in: MeasuredIn,
 ) -> BenchmarkRow {
     let tonight_ms: Vec<_> = item.decided().filter_map(|run| value_ms(metric, run)).collect();
-    let calm = item.decided().filter(|run| took_turns || !run.is_overloaded);
+    let calm = item.decided().filter(|run| measured_in == MeasuredIn::AlternatingRuns || !run.is_overloaded);
     let calm_ms: Vec<_> = calm.filter_map(|run| value_ms(metric, run)).collect();
     let (outcome, remark) = if baseline_ms.len() < BASELINE_RUNS_MIN {
         let reason = match (&night.evidence.against, metric) {

@@ -16,8 +16,18 @@ struct Knee {
     uncertainty: Option<&'static str>,
 }
 
-fn knee_of(stages: &[&StageFact], per_node: bool) -> Knee {
-    let rate = |stage: &StageFact| if per_node { stage.rate / stage.nodes.max(1) as f64 } else { stage.rate };
+/// Whose rate is judged.
+#[derive(Clone, Copy, PartialEq)]
+enum RateOf {
+    Node,
+    Cluster,
+}
+
+fn knee_of(stages: &[&StageFact], rate_of: RateOf) -> Knee {
+    let rate = |stage: &StageFact| match rate_of {
+        RateOf::Node => stage.rate / stage.nodes.max(1) as f64,
+        RateOf::Cluster => stage.rate,
+    };
     // A ramp returns to lower rates when it looks more closely.
     let mut stages = stages.to_vec();
     stages.sort_by(|a, b| a.rate.total_cmp(&b.rate));
@@ -51,7 +61,7 @@ pub fn knee(facts: &Facts, bound: Bound) -> Judged {
     let parts = ramps(facts)
         .into_iter()
         .map(|(name, stages)| {
-            let Knee { held, broken, samples, uncertainty } = knee_of(&stages, false);
+            let Knee { held, broken, samples, uncertainty } = knee_of(&stages, RateOf::Cluster);
             let (verdict, found) = match (held, broken, uncertainty) {
                 (Some(held), Some(broken), uncertainty) => {
                     let between = uncertainty
@@ -81,32 +91,33 @@ pub fn knee(facts: &Facts, bound: Bound) -> Judged {
 
 /// Compares the highest rate that one node sustained with the promised one.
 pub fn node(facts: &Facts, bound: Bound) -> Judged {
-    carried(facts, bound, true)
+    carried(facts, bound, RateOf::Node)
 }
 
 /// The same for all nodes together. A ramp through one node says nothing about it.
 pub fn cluster(facts: &Facts, bound: Bound) -> Judged {
-    carried(facts, bound, false)
+    carried(facts, bound, RateOf::Cluster)
 }
 
-fn carried(facts: &Facts, bound: Bound, per_node: bool) -> Judged {
+fn carried(facts: &Facts, bound: Bound, rate_of: RateOf) -> Judged {
     if bound.unit != Unit::PerSecond {
         return Measurement::unknown(format!("the promise `{bound}` is not a rate per second")).into();
     }
-    let is_asked = |stages: &[&StageFact]| {
-        per_node || stages.iter().any(|stage| !facts.loads[stage.load].load.route.is_one_node())
+    let is_in_scope = |stages: &[&StageFact]| {
+        rate_of == RateOf::Node
+            || stages.iter().any(|stage| !facts.loads[stage.load].load.route.is_one_node())
     };
     let parts = ramps(facts)
         .into_iter()
-        .filter(|(_, stages)| is_asked(stages))
+        .filter(|(_, stages)| is_in_scope(stages))
         .map(|(name, stages)| {
-            let Knee { held, broken, samples, uncertainty } = knee_of(&stages, per_node);
+            let Knee { held, broken, samples, uncertainty } = knee_of(&stages, rate_of);
             let interval = held.zip(broken).map(|(held, broken)| [held, broken]);
             let (verdict, note) = if held.is_some_and(|held| bound.holds(held)) {
                 (Verdict::Pass, String::new())
             } else if let Some(broken) = broken.filter(|broken| *broken <= bound.value) {
                 let cpu = cpu_of(facts, &stages);
-                let of = if per_node { " per node" } else { "" };
+                let of = if rate_of == RateOf::Node { " per node" } else { "" };
                 (Verdict::Fail, format!("{broken:.0} /s{of} was not sustained; {cpu}"))
             } else if let Some(uncertainty) = uncertainty {
                 (Verdict::Inconclusive, format!("{uncertainty} before the promised rate was reached"))

@@ -1,7 +1,7 @@
 //! Gives a client a role, a secret id and an address, and starts it on this machine.
 
 use super::process::{Process, Starter, command_of};
-use super::role::{create_login, nodes_with_token, role_options, secret_name};
+use super::role::{Issued, create_login, nodes_with_token, role_options, secret_name};
 use super::setting::{ClientEnvironment, Trust};
 use super::watch::{Delivery, Subject, Watch};
 use crate::redact::Redactor;
@@ -59,7 +59,8 @@ pub(super) async fn start(
     let nodes = nodes_with_token(setting)?;
     let leader = &nodes[setting.view.followed()];
     let role = role_options(&client.id, &client.approle, setting);
-    let login = create_login(&client.id, setting, leader, role, is_own || config.needs_token).await;
+    let issued = if is_own || config.needs_token { Issued::SecretIdAndToken } else { Issued::SecretId };
+    let login = create_login(&client.id, setting, leader, role, issued).await;
     let login = login.context("its login cannot be created")?;
     let mut files = vec![(ROLE_ID_FILE, login.role_id.as_str()), (SECRET_ID_FILE, &login.secret_id)];
     if config.needs_token {

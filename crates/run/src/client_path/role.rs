@@ -42,13 +42,20 @@ pub(super) fn role_path(id: &str, setting: &ClientEnvironment) -> String {
     format!("auth/{}/role/{}client-{id}", setting.approle_mount(), setting.prefix)
 }
 
-/// The token comes from another secret id, which leaves all uses to the client.
+/// What a client is given to start with.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum Issued {
+    SecretId,
+    /// The token comes from another secret id, which leaves all uses to the client.
+    SecretIdAndToken,
+}
+
 pub(super) async fn create_login(
     id: &str,
     setting: &ClientEnvironment<'_>,
     operator: &Client,
     options: Value,
-    with_token: bool,
+    issued: Issued,
 ) -> Result<TenantAccess, BootstrapError> {
     let mount = &setting.approle_mount();
     let role = role_path(id, setting);
@@ -56,7 +63,7 @@ pub(super) async fn create_login(
     let role_id = text(&operator.get(&format!("{role}/role-id")).await?.body["data"]["role_id"]);
     let mut access =
         TenantAccess { role_id, secret_id: secret_id(operator, &role).await?, ..Default::default() };
-    if with_token {
+    if issued == Issued::SecretIdAndToken {
         access.token = login(operator, mount, &access.role_id, &secret_id(operator, &role).await?).await?.0;
     }
     Ok(access)

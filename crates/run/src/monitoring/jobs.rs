@@ -175,9 +175,9 @@ impl Placing<'_> {
                 .iter()
                 .filter_map(|host_name| domain(host_name))
                 .any(|domain_name| name.ends_with(domain_name));
-            let is_doubtful = job["static_configs"].is_array() && !(is_related && expected.is_empty());
+            let is_uncertain = job["static_configs"].is_array() && !(is_related && expected.is_empty());
             self.note(
-                is_doubtful,
+                is_uncertain,
                 format!("The nodes' certificates were taken to be for {name}."),
                 "whether they are",
             );
@@ -223,10 +223,10 @@ impl Placing<'_> {
             meaning.node().inspect(|node| labels[NODE_LABEL] = self.view.id(*node).as_str().into());
             match meaning {
                 Meaning::Node(_) | Meaning::Nothing => {}
-                Meaning::Assumed { node, is_doubtful } => {
+                Meaning::Assumed { node, is_uncertain } => {
                     labels[HOST_LABEL] = self.hosted.nodes[node].process.host.name.as_str().into();
                     self.note(
-                        is_doubtful,
+                        is_uncertain,
                         format!("The target {name} was taken to be a node."),
                         "whether it is",
                     );

@@ -16,7 +16,7 @@ pub enum Meaning {
     /// No file shows that it is this node.
     Assumed {
         node: usize,
-        is_doubtful: bool,
+        is_uncertain: bool,
     },
     /// The cluster as a whole.
     Ingress,
@@ -35,8 +35,8 @@ pub fn meanings(hosts: &[String], nodes: &[Names], front: &[String]) -> Vec<Mean
             (Some(node), _) => Meaning::Node(node),
             _ if front.contains(host) => Meaning::Ingress,
             (_, Some(node)) => {
-                let is_doubtful = hosts.iter().any(|other| domain(other) != domain(host));
-                Meaning::Assumed { node, is_doubtful }
+                let is_uncertain = hosts.iter().any(|other| domain(other) != domain(host));
+                Meaning::Assumed { node, is_uncertain }
             }
             _ => Meaning::Nothing,
         }
@@ -53,7 +53,7 @@ pub fn meanings(hosts: &[String], nodes: &[Names], front: &[String]) -> Vec<Mean
             Some(position) => {
                 let node = free.remove(position);
                 let is_odd = hosts.iter().any(|other| domain(other) != domain(host));
-                Meaning::Assumed { node, is_doubtful: has_rival(node) || is_odd }
+                Meaning::Assumed { node, is_uncertain: has_rival(node) || is_odd }
             }
             None if free.is_empty() => Meaning::Surplus,
             None => Meaning::Nothing,
@@ -82,7 +82,7 @@ mod tests {
         let nodes =
             ["a.corp", "b.corp"].map(|name| Names { all: vec![name.into()], given: vec![name.into()] });
         let of = |hosts: &str| meanings(&hosts.split(' ').map(String::from).collect::<Vec<_>>(), &nodes, &[]);
-        let both = |is_doubtful| [0, 1].map(|node| Assumed { node, is_doubtful });
+        let both = |is_uncertain| [0, 1].map(|node| Assumed { node, is_uncertain });
         assert_eq!(of("b.corp a.crop"), [Node(1), Nothing]);
         assert_eq!(of("a.crop b.crop"), both(true));
         assert_eq!(of("a b"), both(false));

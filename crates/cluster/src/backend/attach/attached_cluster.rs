@@ -2,7 +2,7 @@
 //! both.
 
 use super::connection_settings::{nodes_of, services_of};
-use super::disposable_check::{Consent, health, judge_of, product_of, read_cluster_ids};
+use super::disposable_check::{Consent, HookPurpose, health, judge_of, product_of, read_cluster_ids};
 use super::intent_log::{IntentLog, OpenFault, intents_file};
 use super::run_hook::{HookRunner, output_folder};
 use crate::backend::{
@@ -371,7 +371,7 @@ impl Cluster for AttachCluster {
             return Err(ClusterError::NotApplicable(reason));
         }
         let (_, spec) = self.find(id)?;
-        let cluster_id = self.permit(false).await?;
+        let cluster_id = self.permit(HookPurpose::Disturb).await?;
         self.check_watched()?;
         let intent = self.intend(spec, OpenFault::Seal, cluster_id)?;
         self.intents.act_ended(intent).map_err(unrecorded)

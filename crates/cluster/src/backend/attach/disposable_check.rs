@@ -21,6 +21,13 @@ pub enum Consent {
     Silent,
 }
 
+/// What a hook is about to do to a node.
+#[derive(Clone, Copy, PartialEq)]
+pub(super) enum HookPurpose {
+    Disturb,
+    Heal,
+}
+
 const RESPONSE_WITHIN: Duration = Duration::from_secs(1);
 
 /// The `cluster_id` in each node's `sys/health`; `None` if the node does not respond or is sealed.

@@ -4,6 +4,7 @@
 //! A host may undo such a fault by itself after VQ_UNDO_AFTER_S. So it ends even if this machine is gone.
 
 use super::attached_cluster::AttachCluster;
+use super::disposable_check::HookPurpose;
 use super::intent_log::OpenFault;
 use super::peer_contact::Contact;
 use crate::backend::{ClusterError, FaultEvidence, HostFault, Hosts, shows_clock};
@@ -38,7 +39,7 @@ impl Hosts for AttachCluster {
 
     async fn rejoin(&self, id: &NodeId) -> Result<FaultEvidence, ClusterError> {
         let (_, spec) = self.find(id)?;
-        self.permit(true).await?;
+        self.permit(HookPurpose::Heal).await?;
         let contact = self.contact(id)?;
         let index = contact.index().await;
         let ran = self.run_hook(&self.hooks, HookName::HealIsolate, spec, |_| Ok(())).await?;
@@ -68,7 +69,7 @@ impl Hosts for AttachCluster {
 
     async fn heal_clock(&self, id: &NodeId, by_s: i64) -> Result<FaultEvidence, ClusterError> {
         let (node, spec) = self.find(id)?;
-        self.permit(true).await?;
+        self.permit(HookPurpose::Heal).await?;
         let hooks = self.hooks.with(SHIFT, by_s);
         let ran = self.run_hook(&hooks, HookName::HealClock, spec, |_| Ok(())).await?;
         let at = Instant::now();
@@ -94,7 +95,7 @@ impl Hosts for AttachCluster {
 
     async fn give_host_back(&self, id: &NodeId, how: HostFault) -> Result<String, ClusterError> {
         let (_, spec) = self.find(id)?;
-        self.permit(true).await?;
+        self.permit(HookPurpose::Heal).await?;
         let (hook, undone): (_, fn(OpenFault) -> bool) = match how {
             HostFault::Drained => (HookName::HealDrain, |harm| harm == OpenFault::Drain),
             HostFault::Lost => (HookName::HealHost, |harm| harm == OpenFault::LoseHost),

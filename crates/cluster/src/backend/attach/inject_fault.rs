@@ -4,7 +4,7 @@
 //! The exit status of a hook is never evidence. Only what the node shows afterwards is.
 
 use super::attached_cluster::{AttachCluster, unrecorded};
-use super::disposable_check::{Consent, health, judge_of, read_cluster_ids};
+use super::disposable_check::{Consent, HookPurpose, health, judge_of, read_cluster_ids};
 use super::intent_log::{HookProcess, OpenFault};
 use super::node_probe::{POLL_EVERY, Reaction, react, react_until};
 use super::run_hook::{HOOK_WITHIN, HookRunner};
@@ -28,7 +28,8 @@ impl AttachCluster {
     /// Queries the nodes for their cluster id again, right before one of them is disturbed or healed. If the
     /// whole cluster is down, a heal may rely on the recorded id, because it undoes what was done to that
     /// very cluster.
-    pub(super) async fn permit(&self, heals: bool) -> Result<&str, ClusterError> {
+    pub(super) async fn permit(&self, purpose: HookPurpose) -> Result<&str, ClusterError> {
+        let heals = purpose == HookPurpose::Heal;
         let ids = read_cluster_ids(&self.nodes).await;
         match (judge_of(self.file.source(), self.file.disposable.as_deref(), &ids), &self.cluster_id) {
             (Consent::Disposable, Some(id)) => Ok(id),
@@ -65,7 +66,7 @@ impl AttachCluster {
         if !spec.hooks.contains_key(&HookName::Reach) {
             return Ok(());
         }
-        self.permit(false).await?;
+        self.permit(HookPurpose::Disturb).await?;
         self.run_hook(&self.hooks, HookName::Reach, spec, |_| Ok(())).await.map(drop)
     }
 
@@ -125,7 +126,7 @@ impl AttachCluster {
             let shown = before.describe();
             return Err(ClusterError::NotApplicable(format!("{id} was not running before: it {shown}")));
         }
-        let cluster_id = self.permit(false).await?;
+        let cluster_id = self.permit(HookPurpose::Disturb).await?;
         self.check_watched()?;
         let intent = self.intend(spec, harm, cluster_id)?;
         Ok((node, spec, intent))
@@ -222,7 +223,7 @@ impl AttachCluster {
             }
             _ => {}
         }
-        self.permit(true).await?;
+        self.permit(HookPurpose::Heal).await?;
         let began = Instant::now();
         let ran = self.run_hook(&self.hooks, hook, spec, |_| Ok(())).await?;
         let responses = |reaction| reaction == Reaction::Responds;

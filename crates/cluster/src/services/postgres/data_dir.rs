@@ -56,7 +56,7 @@ impl DataDir {
     /// Puts the data on a disk that can lose power.
     pub fn mount_disk(&mut self) -> io::Result<()> {
         fs::create_dir(self.data())?;
-        self.disk = Some(MountedDisk::on_device(&self.data(), false)?.into());
+        self.disk = Some(MountedDisk::on_device(&self.data())?.into());
         self.give_ownership(&self.data())
     }
 

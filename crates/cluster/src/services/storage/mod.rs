@@ -104,11 +104,8 @@ impl StorageServer {
                 let program = find_consul().map_err(failed)?;
                 create()?;
                 tracing::info!("starting Consul from {}", program.display());
-                let disk = if plan.loses_power {
-                    Some(MountedDisk::on_device(&data, false).map(Arc::new))
-                } else {
-                    None
-                };
+                let disk =
+                    if plan.loses_power { Some(MountedDisk::on_device(&data).map(Arc::new)) } else { None };
                 (
                     disk.transpose().map_err(failed)?,
                     Server::Consul(Consul::start(program, &folder, &data).await?),

@@ -1,7 +1,7 @@
 //! The policy, the roles and the token of an application.
 
 use crate::client_path::hosted_client::provide_secrets;
-use crate::client_path::role::{create_login, role_options, role_path};
+use crate::client_path::role::{Issued, create_login, role_options, role_path};
 use crate::client_path::setting::ClientEnvironment;
 use crate::ledger::ProvidedLogins;
 use serde_json::{Value, json};
@@ -45,7 +45,7 @@ impl Access {
         for _ in 0..=restarts {
             tokens.push(setting.create_token(options.clone()).await?);
         }
-        let approle = create_login(&spec.id, setting, &operator, role.clone(), false).await?;
+        let approle = create_login(&spec.id, setting, &operator, role.clone(), Issued::SecretId).await?;
         let logins = ProvidedLogins {
             approle_mount: Some(setting.approle_mount()),
             role_id: approle.role_id,

@@ -88,10 +88,10 @@ pub fn match_servers(servers: &[Server], nodes: &[NodeNames]) -> Matching {
 }
 
 impl Matching {
-    fn give(&mut self, name: &str, index: usize, nodes: &[NodeNames], is_doubtful: bool) {
+    fn give(&mut self, name: &str, index: usize, nodes: &[NodeNames], is_uncertain: bool) {
         let done = format!("The server {name} was taken to be the node {}.", nodes[index].all[0]);
         self.assumptions.push(FileDifference {
-            can_change_result: is_doubtful,
+            can_change_result: is_uncertain,
             ..FileDifference::minor(done, "whether it is")
         });
         self.given.push((name.to_owned(), index));

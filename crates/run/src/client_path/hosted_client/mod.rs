@@ -17,7 +17,7 @@ pub(super) use secrets::{limit_leases, provide_secrets};
 
 use super::process::{Process, Starter};
 use super::recorder::{Recorder, RecorderOptions};
-use super::role::{create_login, nodes_with_token, role_options, secret_name};
+use super::role::{Issued, create_login, nodes_with_token, role_options, secret_name};
 use super::setting::{ClientEnvironment, Trust};
 use super::watch::{DELIVERS_WITHIN, Delivery, LOOK_EVERY, Subject, Watch};
 use crate::redact::Redactor;
@@ -136,7 +136,8 @@ impl Start<'_> {
 
         let targets = secrets::create(file, client, setting, operator).await?;
         let role = self.create_policies(operator, file).await?;
-        let token = &create_login(&client.id, setting, operator, role.clone(), true).await?.token;
+        let token =
+            &create_login(&client.id, setting, operator, role.clone(), Issued::SecretIdAndToken).await?.token;
         if file.hcl.get("auto_auth").is_none() {
             host.files.write(TOKEN, token)?;
         }
