@@ -25,7 +25,7 @@ pub const WINDOW: Duration = Duration::from_millis(1_500);
 /// Setup, steady load, recovery and collection of a drill.
 pub const AROUND_THE_FAULT: Duration = Duration::from_secs(45);
 
-/// Tells which share of the machine was busy since it was last asked. Work at idle priority leaves it free.
+/// Measures which share of the machine is busy. Work at idle priority leaves it free.
 #[derive(Default)]
 pub struct BusyShare {
     before: Option<MachineCpu>,
@@ -39,22 +39,29 @@ impl BusyShare {
         watching
     }
 
+    /// Returns the busy share since the last call, and begins the next window.
     pub fn take(&mut self) -> f64 {
         let now = cpu::machine().ok();
-        let window = std::mem::replace(&mut self.before, now).zip(now);
-        let (total_s, idle_s) = window
-            .map_or((0.0, 0.0), |(before, now)| (now.total_s - before.total_s, now.idle_s - before.idle_s));
+        let before = std::mem::replace(&mut self.before, now);
+        let (total_s, idle_s) = match (before, now) {
+            (Some(before), Some(now)) => (now.total_s - before.total_s, now.idle_s - before.idle_s),
+            _ => (0.0, 0.0),
+        };
         let busy_s = total_s - idle_s - self.idle_work.part_of(total_s - idle_s);
         if total_s > 0.0 { busy_s / total_s } else { 0.0 }
     }
 
-    /// For the time before the first drill.
+    /// The warning to print before the first drill, if other work keeps the machine busy.
     pub fn warning() -> Option<String> {
         let mut watching = Self::watch();
         std::thread::sleep(WINDOW / 3);
-        let share = Some(watching.take()).filter(|share| *share >= IS_BUSY_FROM)?;
+        let share = watching.take();
+        if share < IS_BUSY_FROM {
+            return None;
+        }
         Some(format!(
-            "warning: other work takes {:.0} % of this machine. Drills that pass give upper bounds, and others may give no result",
+            "warning: other work takes {:.0} % of this machine. Drills that pass give upper bounds, and others \
+             may give no result",
             share * 100.0
         ))
     }
@@ -87,12 +94,11 @@ impl Slots {
         let by_cores = u64::from(machine::facts().cores * SERVERS_PER_CORE / weight);
         let by_memory = machine::free_memory_mib()
             .map_or(by_cores, |mib| mib / (MEMORY_PER_SERVER_MIB * u64::from(weight)));
-        let [now, most] =
-            [by_cores, 2 * by_cores].map(|it| it.min(by_memory).clamp(1, AT_ONCE_MAX.into()) as u16);
-        Self { now, ..Self::at_most(most) }
+        let limited = |drills: u64| drills.min(by_memory).clamp(1, AT_ONCE_MAX.into()) as u16;
+        Self { now: limited(by_cores), ..Self::at_most(limited(2 * by_cores)) }
     }
 
-    /// After a window in which this share of the machine was busy.
+    /// Decides what to do after a window in which this share of the machine was busy.
     pub fn step(&mut self, busy_share: f64, running: u16) -> Step {
         let count = |windows: u8, holds: bool| if holds { windows + 1 } else { 0 };
         self.full_windows = count(self.full_windows, busy_share >= IS_FULL_FROM && running > 1);
@@ -117,7 +123,7 @@ impl Slots {
     }
 }
 
-/// How long drills of these lengths take, if each starts as soon as one of `at_once` places is free.
+/// How long drills of these lengths take, if each starts as soon as one of `at_once` slots is free.
 pub fn time_for(lengths: impl IntoIterator<Item = Duration>, at_once: u16) -> Duration {
     let mut slots = vec![Duration::ZERO; usize::from(at_once.max(1))];
     for (length, earlier) in lengths.into_iter().zip(0..) {

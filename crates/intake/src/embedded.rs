@@ -9,33 +9,42 @@ pub fn embedded(source: &Source) -> Vec<Source> {
     let mut next = 0;
     while let Some(line) = lines.get(next) {
         next += 1;
-        let rest = &lines[next..];
-        let length = if line.trim_start().starts_with('#') {
-            continue;
-        } else if let Some(word) = heredoc_word(line) {
-            // Without its end, the rest of the file is the text, as in a shell.
-            rest.iter().position(|line| line.trim() == word).unwrap_or(rest.len())
-        } else if opens_block_scalar(line) {
-            let indent = rest.iter().find(|line| !line.trim().is_empty()).map_or(0, |line| indent_of(line));
-            let is_inside = |inner: &&&str| {
-                inner.trim().is_empty() || indent_of(inner) >= indent.max(indent_of(line) + 1)
-            };
-            rest.iter().take_while(is_inside).count()
-        } else {
-            continue;
-        };
-        let body = &rest[..length];
-        let indent = body.iter().filter(|line| !line.trim().is_empty()).map(|line| indent_of(line)).min();
-        let indent = indent.unwrap_or(0);
-        let text = body.iter().flat_map(|line| [line.get(indent..).unwrap_or_default(), "\n"]).collect();
-        let first_line = source.first_line + next;
-        let indent = source.indent + indent;
-        let file = source.file.clone();
-        let is_editable = source.is_editable;
-        found.push(Source { file, first_line, indent, text, is_editable, ..Source::default() });
-        next += length;
+        let Some(body) = body_after(line, &lines[next..]) else { continue };
+        let indents = body.iter().filter(|line| !is_blank(line)).map(|line| indent_of(line));
+        let indent = indents.min().unwrap_or(0);
+        found.push(Source {
+            file: source.file.clone(),
+            first_line: source.first_line + next,
+            indent: source.indent + indent,
+            text: body.iter().flat_map(|line| [line.get(indent..).unwrap_or_default(), "\n"]).collect(),
+            is_editable: source.is_editable,
+            ..Source::default()
+        });
+        next += body.len();
     }
     found
+}
+
+/// The lines of the heredoc or block scalar that `opening` begins. `rest` are all lines after it.
+fn body_after<'l>(opening: &str, rest: &'l [&'l str]) -> Option<&'l [&'l str]> {
+    if opening.trim_start().starts_with('#') {
+        return None;
+    }
+    let end = if let Some(word) = heredoc_word(opening) {
+        rest.iter().position(|line| line.trim() == word)
+    } else if opens_block_scalar(opening) {
+        let first_indent = rest.iter().find(|line| !is_blank(line)).map_or(0, |line| indent_of(line));
+        let indent = first_indent.max(indent_of(opening) + 1);
+        rest.iter().position(|line| !is_blank(line) && indent_of(line) < indent)
+    } else {
+        return None;
+    };
+    // Without its end, the rest of the file is the text, as in a shell.
+    Some(&rest[..end.unwrap_or(rest.len())])
+}
+
+fn is_blank(line: &str) -> bool {
+    line.trim().is_empty()
 }
 
 fn heredoc_word(line: &str) -> Option<&str> {

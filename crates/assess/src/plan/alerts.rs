@@ -1,6 +1,6 @@
 //! The user's alert rules and scrape jobs in the drills.
 
-use serde_json::json;
+use serde_json::{Value, json};
 use vaultquake_intake::Rules;
 use vaultquake_model::AlertWatch;
 use vaultquake_scenario::{Node, map};
@@ -20,9 +20,11 @@ pub fn key(rules: &Rules) -> Node {
     let scale = scale(rules);
     let scrape = rules.scrape.as_ref().map(|_| SCRAPE_FILE);
     let key = map! { "rule_files" => [RULE_FILE], "scale" => scale, "scrape" => scrape };
-    key.with("labels", Node::quoted(&json!(Some(&rules.labels).filter(|labels| !labels.is_empty()))))
+    let labels = if rules.labels.is_empty() { Value::Null } else { json!(rules.labels) };
+    key.with("labels", Node::quoted(&labels))
 }
 
+/// The factor by which the drills shorten the times of the rules, rounded to two decimals.
 pub fn scale(rules: &Rules) -> f64 {
     let longest_s = rules.alerts.iter().map(|alert| alert.value.1.0.as_secs_f64()).fold(0.0, f64::max);
     ((WAIT_S / longest_s).clamp(AlertWatch::SCALE_MIN, 1.0) * 100.0).round() / 100.0

@@ -2,6 +2,7 @@
 
 use super::nginx_directives::Directive;
 use super::rewritten::ConfigError;
+use std::collections::BTreeSet;
 
 const API: &str = "/v1/";
 /// It keeps the time linear: each route is compared with the directives around it.
@@ -31,40 +32,38 @@ impl<'d> NginxRoute<'d> {
     /// The route of API requests. `section` names its target.
     pub fn find(file: &'d Directive, section: Option<&str>) -> Result<Self, ConfigError> {
         let routes = Self::all(file)?;
-        let help = || {
-            let names: std::collections::BTreeSet<_> =
-                routes.iter().map(|it| format!("`{}`", it.target())).collect();
-            let names: Vec<_> = names.into_iter().take(NAMES_LISTED_MAX).collect();
-            format!("name that of the cluster with `section`: {}", names.join(", "))
-        };
-        let named = || routes.iter().filter(|it| section.is_none_or(|name| name == it.target()));
-        let Some(best) = named().rev().max_by_key(|it| (it.rank(), it.ends_tls())) else {
-            return Err(match section {
-                Some(name) if !routes.is_empty() => {
-                    ConfigError::new(0, format!("no `proxy_pass` leads to `{name}`"), help())
-                }
-                _ => ConfigError::new(
-                    0,
-                    "it has no `proxy_pass`",
-                    "`include` is not followed; name the file that has it",
-                ),
-            });
-        };
-        let server = |route: &Self| route.server().map(|server| server.span.start);
-        if named().any(|it| it.target() != best.target() && (server(it) != server(best) || best.rank() == 0))
-        {
-            return Err(ConfigError::new(0, "it leads to several upstreams", help()));
+        if routes.is_empty() {
+            let help = "`include` is not followed; name the file that has it";
+            return Err(ConfigError::new(0, "it has no `proxy_pass`", help));
         }
-        let splits =
-            |it: &&Self| server(it) == server(best) && it.target() != best.target() && it.is_within_api();
-        match routes.iter().find(splits) {
-            Some(other) => Err(ConfigError::new(
+        let candidates: Vec<_> =
+            routes.iter().filter(|route| section.is_none_or(|name| name == route.target())).collect();
+        // Of equally good routes, the first wins.
+        let Some(&best) = candidates.iter().rev().max_by_key(|route| (route.rank(), route.ends_tls())) else {
+            let reason = format!("no `proxy_pass` leads to `{}`", section.unwrap_or_default());
+            return Err(ConfigError::new(0, reason, how_to_choose(&routes)));
+        };
+        let competes = |route: &Self| {
+            route.target() != best.target() && (!route.is_in_server_of(best) || best.rank() == 0)
+        };
+        if candidates.into_iter().any(competes) {
+            return Err(ConfigError::new(0, "it leads to several upstreams", how_to_choose(&routes)));
+        }
+        let splits_the_api = |route: &&Self| {
+            route.is_in_server_of(best) && route.target() != best.target() && route.is_within_api()
+        };
+        if let Some(other) = routes.iter().find(splits_the_api) {
+            return Err(ConfigError::new(
                 other.pass.line,
                 "a part of the API goes to another upstream",
                 "use a copy of the file without this `location`",
-            )),
-            None => Ok(best.clone()),
+            ));
         }
+        Ok(best.clone())
+    }
+
+    fn is_in_server_of(&self, other: &Self) -> bool {
+        self.server().map(|server| server.span.start) == other.server().map(|server| server.span.start)
     }
 
     /// The name of an `upstream`, or `host:port`.
@@ -125,6 +124,12 @@ impl<'d> NginxRoute<'d> {
         let (path, is_regex) = self.path();
         path.starts_with(API) || is_regex && path.contains("v1")
     }
+}
+
+fn how_to_choose(routes: &[NginxRoute]) -> String {
+    let names: BTreeSet<_> = routes.iter().map(|route| format!("`{}`", route.target())).collect();
+    let names: Vec<_> = names.into_iter().take(NAMES_LISTED_MAX).collect();
+    format!("name that of the cluster with `section`: {}", names.join(", "))
 }
 
 fn collect<'d>(blocks: &mut Vec<&'d Directive>, routes: &mut Vec<NginxRoute<'d>>) {

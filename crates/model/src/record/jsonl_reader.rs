@@ -60,7 +60,16 @@ impl Lines {
         let (line, rest) = text.split_at(memchr::memchr(b'\n', text).unwrap_or(text.len()));
         *text = rest.get(1..).unwrap_or_default();
         self.count += 1;
-        (!line.is_empty()).then(|| parse(line))?.map_err(|error| self.broken.push((self.count, error))).ok()
+        if line.is_empty() {
+            return None;
+        }
+        match parse(line) {
+            Ok(value) => Some(value),
+            Err(error) => {
+                self.broken.push((self.count, error));
+                None
+            }
+        }
     }
 }
 
@@ -73,9 +82,10 @@ pub(super) struct LineFile {
 struct Unread<'t> {
     text: &'t mut Text,
     number: usize,
-    /// The beginning of the next line, and a start before it. At the end of the file: a line that was cut
-    /// off.
-    rest: (Vec<u8>, Start),
+    /// The beginning of the next line. At the end of the file, it is a line that was cut off.
+    rest: Vec<u8>,
+    /// A point before `rest` from which the file can be read again.
+    start: Start,
     error: Option<io::Error>,
 }
 
@@ -127,7 +137,8 @@ impl LineFile {
             Ok(text) => text,
             Err(error) => return vec![ReadProblem::Damage(format!("{name}: {error}"))],
         };
-        let unread = Mutex::new(Unread { text, number: 0, rest: Default::default(), error: None });
+        let unread =
+            Mutex::new(Unread { text, number: 0, rest: Vec::new(), start: Start::default(), error: None });
         let parse_next = |mut values: W, buffer: &mut Vec<u8>, thread: usize| {
             let (number, block) = unread.lock().unwrap().next(buffer)?;
             let mut lines = Lines::default();
@@ -170,24 +181,25 @@ impl LineFile {
                 }
             }
         });
-        let Unread { rest: (rest, _), error, .. } = unread.into_inner().unwrap();
-        let Taken { lines, broken, unlisted, .. } = taken;
-        let end = match error {
-            Some(error) => {
-                Some(ReadProblem::Damage(format!("{name}: nothing can be read after line {lines} ({error})")))
-            }
-            None => {
-                if rest.is_empty() {
-                    None
-                } else {
-                    Some(ReadProblem::LastLineCutOff { file: name.to_string() })
-                }
-            }
-        };
-        let more =
-            if unlisted > 0 { Some(format!("{name}: {unlisted} more lines cannot be read")) } else { None };
-        end.into_iter().chain(broken.into_iter().chain(more).map(ReadProblem::Damage)).collect()
+        problems(name, unread.into_inner().unwrap(), taken)
     }
+}
+
+/// What could not be read of the file `name`, once no block is left.
+fn problems(name: &str, unread: Unread, taken: Taken) -> Vec<ReadProblem> {
+    let mut problems = Vec::new();
+    if let Some(error) = unread.error {
+        let lines = taken.lines;
+        problems
+            .push(ReadProblem::Damage(format!("{name}: nothing can be read after line {lines} ({error})")));
+    } else if !unread.rest.is_empty() {
+        problems.push(ReadProblem::LastLineCutOff { file: name.to_owned() });
+    }
+    problems.extend(taken.broken.into_iter().map(ReadProblem::Damage));
+    if taken.unlisted > 0 {
+        problems.push(ReadProblem::Damage(format!("{name}: {} more lines cannot be read", taken.unlisted)));
+    }
+    problems
 }
 
 struct OnPanic<F: Fn()>(F);
@@ -203,8 +215,8 @@ impl<F: Fn()> Drop for OnPanic<F> {
 impl Unread<'_> {
     /// Puts the next lines at the beginning of `buffer`, all of them complete.
     fn next(&mut self, buffer: &mut Vec<u8>) -> Option<(usize, Block)> {
-        let rest = &mut self.rest.0;
-        let start = self.rest.1;
+        let rest = &mut self.rest;
+        let start = self.start;
         let in_text = self.text.position.in_text - rest.len() as u64;
         let mut filled = rest.len();
         let mut length = 0;
@@ -220,7 +232,7 @@ impl Unread<'_> {
                 Ok(read) => {
                     if let Some(last) = memchr::memrchr(b'\n', &buffer[filled..filled + read]) {
                         length = filled + last + 1;
-                        self.rest.1 = self.text.start_before(in_text + length as u64).unwrap_or(before);
+                        self.start = self.text.start_before(in_text + length as u64).unwrap_or(before);
                     }
                     filled += read;
                 }
@@ -241,11 +253,10 @@ impl Taken {
     fn count(&mut self, name: &str, lines: Lines) {
         for (line, error) in lines.broken {
             let line = self.lines + u64::from(line);
-            match self.broken.len() {
-                ..BROKEN_LISTED_MAX => {
-                    self.broken.push(format!("{name}: line {line} cannot be read ({error})"))
-                }
-                _ => self.unlisted += 1,
+            if self.broken.len() < BROKEN_LISTED_MAX {
+                self.broken.push(format!("{name}: line {line} cannot be read ({error})"));
+            } else {
+                self.unlisted += 1;
             }
         }
         self.lines += u64::from(lines.count);
