@@ -3,6 +3,7 @@
 //! command lines are tested in `src/cli/args`.
 
 mod api;
+mod api_of_5012fd55;
 mod exit_codes;
 mod files;
 mod runs;
