@@ -77,3 +77,13 @@ fn the_tests_reuse_the_libraries_of_the_programs() {
         "the tests add features to {built_twice:?}; turn them on in crates/cli/Cargo.toml too"
     );
 }
+
+/// Macros are built without that setting. A library of theirs would get it as soon as a tool uses the same
+/// library at run time, so `cargo test` would build all macros and the core again.
+#[test]
+fn the_profile_of_the_core_does_not_set_lto() {
+    let manifest = std::fs::read_to_string(root().join("Cargo.toml")).unwrap();
+    let (_, after_header) = manifest.split_once("[profile.dev]").unwrap();
+    let mut settings = after_header.lines().take_while(|line| !line.starts_with('['));
+    assert!(!settings.any(|line| line.starts_with("lto")), "remove `lto` from [profile.dev]");
+}
