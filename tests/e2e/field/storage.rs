@@ -1,7 +1,7 @@
 //! Leader kills on PostgreSQL and Consul, and nodes that are missing afterwards.
 
 use super::fixture::{ENDS_WITHIN, LEADER_KILL, Servers, UPGRADE};
-use crate::harness::{RUN_WITHIN, Running, find_runs, place, result, signal};
+use crate::harness::{Ended, RUN_WITHIN, Running, find_runs, place, result, signal};
 use libtest_mimic::Failed;
 use serde_json::json;
 use std::fs;
@@ -69,7 +69,8 @@ pub fn standby_stays_away(programs: (PathBuf, Storage)) -> Result<(), Failed> {
         let folder = running.folder();
         running.wait_for_fault(&folder);
         signal(fs::read_to_string(servers.place.join("n3.pid"))?.trim().parse()?, "KILL");
-        fails_for(running, &servers.place, "not every voter was healthy when monitoring ended");
+        let reason = "not every voter was healthy when monitoring ended";
+        ends_with(running, &servers.place, Verdict::Fail, reason).expect_code(1);
         Ok(())
     })
 }
@@ -85,13 +86,16 @@ pub fn removed_member(vault: PathBuf) -> Result<(), Failed> {
     running.wait_for_fault(&folder);
     servers.post(0, "sys/storage/raft/remove-peer", json!({ "server_id": "n3" }))?;
     running.wait_for_event(&folder, "the removal", |event| matches!(event, Event::Membership { .. }));
-    fails_for(running, &servers.place, "n3 is no longer a member since");
+    // The kill cannot be healed, so there is no recovery to judge, and the cluster is left changed.
+    ends_with(running, &servers.place, Verdict::Inconclusive, "n3 is no longer a member since")
+        .expect_code(3);
     Ok(())
 }
 
-fn fails_for(running: Running, directory: &Path, reason: &str) {
+fn ends_with(running: Running, directory: &Path, verdict: Verdict, reason: &str) -> Ended {
     let ended = running.end(ENDS_WITHIN);
     let result = result(&find_runs(directory)[0]);
-    assert_eq!(result.verdict, Verdict::Fail, "{}", ended.all());
+    assert_eq!(result.verdict, verdict, "{}", ended.all());
     assert!(result.reasons.iter().any(|text| text.contains(reason)), "{}", ended.all());
+    ended
 }
