@@ -61,6 +61,11 @@ impl Testbed {
         }
     }
 
+    /// Makes the next `install` start new servers, whatever their layout is.
+    pub fn discard_servers(&mut self) {
+        self.installed = None;
+    }
+
     /// The file with this name that the last `install` wrote.
     pub fn file(&self, name: &str) -> PathBuf {
         let state = succeed(in_cluster("sh").args(["-c", "dirname $KUBECONFIG"]));

@@ -56,7 +56,13 @@ pub fn run_all(group: &mut Group) {
         group
             .trial(name, default_server, move |server| {
                 let mut testbed = shared.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
-                test(testbed.get_or_insert_with(|| Testbed::up(&server.path)));
+                let testbed = testbed.get_or_insert_with(|| Testbed::up(&server.path));
+                // A test that has failed may have left a server stuck, which would fail the later ones too.
+                if shared.is_poisoned() {
+                    testbed.discard_servers();
+                    shared.clear_poison();
+                }
+                test(testbed);
                 Ok(())
             })
             .with_ignored_flag(number >= wanted)
