@@ -21,8 +21,7 @@ use vaultquake_cluster::server::ServerBinary;
 use vaultquake_test_support::default_server;
 
 /// They take long, or others show the main part of the same.
-const WEEKLY: [&str; 5] = [
-    "links::leader_is_cut_off_from_beside",
+const WEEKLY: [&str; 4] = [
     "strain::is_taken_away_and_given_back",
     "cycles::leave_the_machine_as_it_was",
     "own_engine::restarted_in_the_middle",

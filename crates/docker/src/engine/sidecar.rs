@@ -5,6 +5,7 @@ use bollard::container::LogOutput;
 use bollard::models::{ContainerCreateBody, HostConfig};
 use bollard::query_parameters::{AttachContainerOptions, CreateContainerOptions};
 use futures_util::StreamExt;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use tokio::io::{AsyncBufRead, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::task::JoinHandle;
@@ -56,7 +57,10 @@ impl Engine {
             entrypoint: Some(entrypoint.to_vec()),
             cmd: Some(arguments.to_vec()),
             user: Some("0:0".to_owned()),
-            env: Some(vec!["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin".to_owned()]),
+            env: Some(vec![
+                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin".to_owned(),
+                format!("LD_LIBRARY_PATH={}", library_path(binds)),
+            ]),
             host_config: Some(host),
             ..ContainerCreateBody::default()
         };
@@ -112,5 +116,27 @@ impl Engine {
             errors
         });
         Ok((Sidecar { input: Box::new(attached.input), output: Box::new(BufReader::new(far)) }, errors))
+    }
+}
+
+/// The folders of the mounted libraries. The container lacks the settings by which the linker of this machine
+/// finds those outside the usual folders.
+fn library_path(binds: &[Bind]) -> String {
+    let paths = binds.iter().map(|bind| &bind.path);
+    let libraries =
+        paths.filter(|path| path.file_name().unwrap_or_default().to_string_lossy().contains(".so"));
+    let folders: BTreeSet<_> = libraries.filter_map(|path| path.parent()?.to_str()).collect();
+    folders.into_iter().collect::<Vec<_>>().join(":")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_linker_is_told_every_folder_with_a_library() {
+        let files = ["/opt/gcc/lib/libgcc_s.so.1", "/lib/libc.so.6", "/lib/libm.so.6", "/usr/sbin/nft"];
+        let binds = files.map(|path| Bind { path: path.into(), read_only: true });
+        assert_eq!(library_path(&binds), "/lib:/opt/gcc/lib");
     }
 }
