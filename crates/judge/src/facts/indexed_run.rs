@@ -2,6 +2,7 @@
 
 use super::logged_errors::{CATALOGUE_CONFLICT, NOT_SERVING};
 use super::polls::{HealthChecks, ShortJournal};
+use super::stalls::Stalls;
 use super::{Facts, Leadership, roles};
 use crate::history::{Context, History, Sizes};
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use vaultquake_model::{Event, LEADERSHIP_MESSAGES};
 pub(super) struct Index {
     pub history: History,
     pub health: HealthChecks,
+    pub stalls: Stalls,
 }
 
 fn with_context<T>(run: &SavedRun, sizes: Sizes, read: impl FnOnce(&Context) -> T) -> T {
@@ -23,7 +25,11 @@ fn with_context<T>(run: &SavedRun, sizes: Sizes, read: impl FnOnce(&Context) -> 
 impl Index {
     pub fn from_run(run: &SavedRun, sizes: Sizes) -> Arc<Self> {
         let history = with_context(run, sizes, |context| History::from_operations(&run.history, context));
-        Arc::new(Self { history, health: HealthChecks::from_journal(&run.journal) })
+        Arc::new(Self {
+            history,
+            health: HealthChecks::from_journal(&run.journal),
+            stalls: Stalls::from_journal(&run.journal),
+        })
     }
 }
 
@@ -49,7 +55,7 @@ impl IndexedRun {
         let (history, damage) =
             with_context(&run, sizes, |context| History::read(file, scratch, context, progress));
         run.damage.extend(damage);
-        Self { run, index: Arc::new(Index { history, health: journal.health }) }
+        Self { run, index: Arc::new(Index { history, health: journal.health, stalls: journal.stalls }) }
     }
 
     pub(crate) fn facts(&self) -> Facts<'_> {

@@ -56,6 +56,7 @@ mod secrets;
 mod spans;
 mod stale_reads;
 mod stale_sessions;
+mod stalls;
 mod upgrade_steps;
 mod version_order;
 mod voters;
@@ -220,6 +221,11 @@ impl<'a> Facts<'a> {
 
     pub(crate) fn health_checks(&self, node: &NodeId) -> &[HealthCheck] {
         self.index.health.of_node(node)
+    }
+
+    /// The Raft index at which the node stood still at this time, if it did.
+    pub(crate) fn stalled_index(&self, node: &NodeId, t_ms: f64) -> Option<u64> {
+        self.index.stalls.index_at(node, t_ms)
     }
 
     pub(crate) fn track(&self, node: &NodeId) -> Option<&RoleTrack> {

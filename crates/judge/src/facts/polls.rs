@@ -1,6 +1,7 @@
 //! The polls of the nodes, which are nine tenths of a journal. Those of a day would take most of a gigabyte
 //! as entries.
 
+use super::stalls::Stalls;
 use std::collections::BTreeMap;
 use vaultquake_model::{Entry, Event, NodeId, Phase};
 
@@ -56,6 +57,7 @@ impl HealthChecks {
 pub(super) struct ShortJournal {
     pub entries: Vec<Entry>,
     pub health: HealthChecks,
+    pub stalls: Stalls,
     /// The place of each node's entry.
     indices: BTreeMap<NodeId, usize>,
     /// The nodes are compared at the end, with the index of that very moment.
@@ -66,6 +68,7 @@ pub(super) struct ShortJournal {
 
 impl ShortJournal {
     pub fn push(&mut self, entry: Entry) {
+        self.stalls.note(&entry);
         self.is_ending |=
             matches!(entry.event, Event::Phase { phase: Phase::Collect } | Event::NodesCompared { .. });
         if matches!(entry.event, Event::Sighting { .. }) {

@@ -2,8 +2,8 @@
 //!
 //! The load never removes a secret as a whole, so such a response shows the state before the first write. A
 //! node that is behind may still have that state. It cannot have it if it leads and the write was
-//! acknowledged, or if it has returned the secret before and has kept running since. A service may ask any
-//! node, so all must have had it.
+//! acknowledged, or if it has returned the secret from its own data before and has kept running since. A
+//! service may send a request to any node, so all must have had it.
 
 use super::flaw::{Flaw, Judgement};
 use crate::facts::{Facts, KeyOp, RoleTrack};
@@ -54,9 +54,18 @@ impl<'f> Evidence<'f> {
             && !op.is_remote()
             && let Some(track) = track_of(facts, op)
             && self.reads.get(&track.node).is_none_or(|earlier| !keeps_role(track, earlier, op))
+            && !self.was_forwarded(facts, &track.node, op)
         {
             self.reads.insert(&track.node, *op);
         }
+    }
+
+    /// Whether the node stood still before the first write when it returned the secret. A standby of OpenBao
+    /// forwards a read as long as it does not know the mount.
+    fn was_forwarded(&self, facts: &Facts, node: &NodeId, read: &KeyOp) -> bool {
+        let Some(applied) = facts.stalled_index(node, read.done_ms()) else { return false };
+        let written_at = self.first_write.and_then(|write| facts.operation(write.at).index);
+        written_at.is_some_and(|index| applied < index)
     }
 
     /// The place of an operation that shows that the secret existed where `read` looked for it.

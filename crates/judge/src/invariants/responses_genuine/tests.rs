@@ -142,6 +142,26 @@ fn a_secret_is_missing_only_where_it_may_not_have_arrived() {
 }
 
 #[test]
+fn a_read_that_a_stalled_standby_has_forwarded_does_not_show_that_it_had_the_secret() {
+    const WRITTEN_AT: u64 = 1_331;
+    let with_polls = |polls: [(f64, u64); 3]| {
+        let mut run = run(&[standby(read(1, 1_000, 1_001)), standby(read_nothing(2_100, 2_101))]);
+        run.history[0].index = Some(WRITTEN_AT);
+        run.journal.retain(|entry| !matches!(entry.event, Event::Indices { .. }));
+        let samples = polls.map(|(t_ms, applied)| (t_ms, applied, applied)).into();
+        with_event(run, 2e3, Event::Indices { node: node("n2"), samples })
+    };
+    assert_genuine(&with_polls([(800.0, 1_116), (1_400.0, 1_116), (2e3, 1_180)]));
+
+    let stalled_after_the_write = [(800.0, WRITTEN_AT), (1_400.0, WRITTEN_AT), (2e3, 1_400)];
+    let caught_up_before_the_read = [(100.0, 1_116), (900.0, 1_116), (950.0, 1_400)];
+    let without_an_index = [(800.0, 0), (1_400.0, 0), (2e3, 0)];
+    for polls in [stalled_after_the_write, caught_up_before_the_read, without_an_index] {
+        assert_wrong(&with_polls(polls), ViolationCode::SecretMissing, "through n2 returned 404");
+    }
+}
+
+#[test]
 fn a_secret_is_missing_behind_a_balancer_only_while_a_node_may_lack_it() {
     let route = Route::Service("lb".into());
     let missing = Operation { node: Some(node("service:lb")), route, ..read_nothing(1_100, 1_101) };
