@@ -57,10 +57,7 @@ impl Engine {
             entrypoint: Some(entrypoint.to_vec()),
             cmd: Some(arguments.to_vec()),
             user: Some("0:0".to_owned()),
-            env: Some(vec![
-                "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin".to_owned(),
-                format!("LD_LIBRARY_PATH={}", library_path(binds)),
-            ]),
+            env: Some(environment(binds)),
             host_config: Some(host),
             ..ContainerCreateBody::default()
         };
@@ -119,6 +116,16 @@ impl Engine {
     }
 }
 
+fn environment(binds: &[Bind]) -> Vec<String> {
+    let mut variables = vec!["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin".to_owned()];
+    let library_path = library_path(binds);
+    // An empty value would replace that of an image which brings its own libraries, as a runner's does.
+    if !library_path.is_empty() {
+        variables.push(format!("LD_LIBRARY_PATH={library_path}"));
+    }
+    variables
+}
+
 /// The folders of the mounted libraries. The container lacks the settings by which the linker of this machine
 /// finds those outside the usual folders.
 fn library_path(binds: &[Bind]) -> String {
@@ -138,5 +145,11 @@ mod tests {
         let files = ["/opt/gcc/lib/libgcc_s.so.1", "/lib/libc.so.6", "/lib/libm.so.6", "/usr/sbin/nft"];
         let binds = files.map(|path| Bind { path: path.into(), read_only: true });
         assert_eq!(library_path(&binds), "/lib:/opt/gcc/lib");
+        assert!(environment(&binds).contains(&"LD_LIBRARY_PATH=/lib:/opt/gcc/lib".to_owned()));
+    }
+
+    #[test]
+    fn an_image_keeps_its_library_path_if_no_library_is_mounted() {
+        assert!(!environment(&[]).iter().any(|variable| variable.starts_with("LD_LIBRARY_PATH")));
     }
 }
