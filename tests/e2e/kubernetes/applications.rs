@@ -44,14 +44,14 @@ pub fn pods_wait_as_long_as_the_outage(testbed: &mut Testbed) {
     testbed.wait_until_as(&before);
 }
 
-pub fn a_full_quota_is_inconclusive(testbed: &mut Testbed) {
+/// The StatefulSet creates the second pod only when the first is ready, so the quota has room for a while.
+pub fn a_full_quota_is_left_to_the_servers(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     // The servers, two runners and the client's own pod.
     testbed.shell("k create quota pods --hard pods=6");
     let directory = place("pods-quota");
-    let ended =
-        run(testbed, &directory, "< 45 s", "{ at: 0s, kill: leader, heal_after: 15s }").end(RUN_WITHIN);
+    let ended = run(testbed, &directory, "< 45 s", "{ at: 0s, stop: all, heal_after: 15s }").end(RUN_WITHIN);
     testbed.shell("k delete quota pods");
     ended.expect_code(2);
     let row = startup(&directory);

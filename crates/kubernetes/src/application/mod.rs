@@ -9,6 +9,7 @@
 mod manifest;
 mod pod_watch;
 mod progress;
+mod quota_room;
 mod removal;
 
 pub use removal::remove_all;
@@ -17,6 +18,7 @@ use crate::api::{KubeApi, KubeError};
 use crate::rbac_role::APPLICATION;
 use k8s_openapi::api::core::v1::{Pod, Secret, Service, ServiceAccount};
 use pod_watch::PodWatch;
+use quota_room::QuotaRoom;
 use std::collections::BTreeMap;
 use std::net::{IpAddr, SocketAddr};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
@@ -56,13 +58,13 @@ async fn carry_out(
     reports: mpsc::UnboundedSender<PodReport>,
 ) -> Result<(), KubeError> {
     let mut lines = BufReader::new(input).lines();
-    let mut template = None;
+    let mut prepared = None;
     let mut watches = JoinSet::new();
     let mut removals = BTreeMap::new();
     while let Ok(Some(line)) = lines.next_line().await {
-        match (serde_json::from_str(&line), &template) {
+        match (serde_json::from_str(&line), &prepared) {
             (Ok(PodCommand::Prepare { files }), None) => {
-                template = Some(prepare(api, server, runner, files).await?);
+                prepared = Some(prepare(api, server, runner, files).await?);
                 let namespace = api.namespace.clone();
                 let account = APPLICATION.to_owned();
                 let _ = reports.send(PodReport::Prepared {
@@ -71,11 +73,12 @@ async fn carry_out(
                     api_url: api_url(api, runner).await,
                 });
             }
-            (Ok(PodCommand::Start { slot, config, keeps_running }), Some(template)) => {
+            (Ok(PodCommand::Start { slot, config, keeps_running }), Some(Prepared { template, room })) => {
                 let (remove, removed) = oneshot::channel();
                 removals.insert(slot, remove);
                 let watch = PodWatch::new(api, slot, keeps_running, reports.clone());
-                watches.spawn(watch.run(manifest::numbered(template, slot, &config), removed));
+                let pod = manifest::numbered(template, slot, &config);
+                watches.spawn(watch.run(pod, room.reserve(), removed));
             }
             (Ok(PodCommand::Remove { slot }), _) => {
                 let _ = removals.remove(&slot).map(|remove| remove.send(()));
@@ -88,13 +91,19 @@ async fn carry_out(
     Ok(())
 }
 
-/// Creates the service account and the Secret for TLS. Returns the pod that all are made from.
+struct Prepared {
+    /// The pod that all are made from.
+    template: Pod,
+    room: QuotaRoom,
+}
+
+/// Creates the service account and the Secret for TLS.
 async fn prepare(
     api: &KubeApi,
     server: &str,
     runner: Option<&str>,
     files: Vec<(String, String)>,
-) -> Result<Pod, KubeError> {
+) -> Result<Prepared, KubeError> {
     let pods = api.namespaced::<Pod>();
     let owners = pods.get(server).await?.metadata.owner_references;
     let set =
@@ -126,7 +135,9 @@ async fn prepare(
         let string_data = Some(files.into_iter().collect());
         api.namespaced().create(&Secret { metadata, string_data, ..Secret::default() }).await?;
     }
-    Ok(manifest::template(&servers, runner, has_tls))
+    let template = manifest::template(&servers, runner, has_tls);
+    let room = QuotaRoom::measure(template.spec.as_ref().expect("the template has one"), &namespace);
+    Ok(Prepared { template, room })
 }
 
 /// Where pods reach the API. An address needs no name server.

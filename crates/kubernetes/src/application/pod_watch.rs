@@ -2,6 +2,7 @@
 
 use super::manifest::{APP, HAS_SECRET, INIT, SIDECAR, STARTED, read_files};
 use super::progress::{container, has_run, interference, last_end, pending_reason, time_of, without_times};
+use super::quota_room::Reservation;
 use super::removal::remove_pod;
 use crate::api::{KubeApi, KubeError};
 use crate::rbac_role::application_pod;
@@ -71,24 +72,32 @@ impl PodWatch {
     }
 
     /// If `removed` is only dropped, nobody waits for a last report.
-    pub async fn run(self, pod: Pod, removed: oneshot::Receiver<()>) {
-        let watched = match self.api.namespaced::<Pod>().create(&pod).await {
+    pub async fn run(self, pod: Pod, reservation: Result<Reservation>, removed: oneshot::Receiver<()>) {
+        match reservation {
+            Ok(_reservation) => {
+                if let Err(error) = self.create_and_watch(&pod, removed).await {
+                    self.report(PodStatus::Lost { reason: error.to_string() });
+                }
+                // What is left is tried again at the end.
+                let _ = remove_pod(&self.api, &self.name).await;
+            }
+            Err(error) => self.report(PodStatus::Lost { reason: error.to_string() }),
+        }
+        self.report(PodStatus::Gone);
+    }
+
+    async fn create_and_watch(&self, pod: &Pod, removed: oneshot::Receiver<()>) -> Result<()> {
+        match self.api.namespaced::<Pod>().create(pod).await {
             Err(error) if error.to_string().contains("cannot create resource") => {
                 Err(lacking_right(&error).into())
             }
             Err(error) => Err(format!("Kubernetes refused the pod: {error}").into()),
             Ok(_) => tokio::select! {
-                Err(why) = self.keep_looking() => Err(why),
-                Err(why) = self.keep_reading_files(), if self.keeps_running => Err(why),
-                asked = removed => if asked.is_ok() { self.last_look().await } else { Ok(()) },
+                Err(error) = self.keep_looking() => Err(error),
+                Err(error) = self.keep_reading_files(), if self.keeps_running => Err(error),
+                request = removed => if request.is_ok() { self.last_look().await } else { Ok(()) },
             },
-        };
-        if let Err(error) = watched {
-            self.report(PodStatus::Lost { reason: error.to_string() });
         }
-        // What is left is tried again at the end.
-        let _ = remove_pod(&self.api, &self.name).await;
-        self.report(PodStatus::Gone);
     }
 
     fn report(&self, status: PodStatus) {

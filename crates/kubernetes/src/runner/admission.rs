@@ -147,7 +147,7 @@ impl Bounds {
 }
 
 /// Whether a pod with requests counts against the quota.
-fn covers(quota: &ResourceQuota, pod: &PodSpec) -> bool {
+pub fn covers(quota: &ResourceQuota, pod: &PodSpec) -> bool {
     let class: Labels = pod.priority_class_name.iter().map(|name| (String::new(), name.clone())).collect();
     let holds = |scope: &str, operator: &str, values: &[String]| match scope {
         "NotBestEffort" => true,
@@ -163,7 +163,8 @@ fn covers(quota: &ResourceQuota, pod: &PodSpec) -> bool {
     })
 }
 
-fn left(quota: &ResourceQuota, key: &str) -> Option<u64> {
+/// What the quota has left of one entry, in the units of [`amount`].
+pub fn left(quota: &ResourceQuota, key: &str) -> Option<u64> {
     let used = quota.status.as_ref().and_then(|status| amount(&status.used, key));
     Some(amount(&quota.spec.as_ref()?.hard, key)?.saturating_sub(used.unwrap_or(0)))
 }
