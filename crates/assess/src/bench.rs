@@ -164,7 +164,10 @@ impl Bench {
         waiting.retain(|job| {
             let obstacle =
                 job.variant.cannot_set_up(job.event).then_some(FILE_FAILS).or(self.obstacle(job.length()));
-            obstacle.inspect(|reason| job.variant.record(job.event, Err((*reason).into()))).is_none()
+            if let Some(reason) = obstacle {
+                job.variant.record(job.event, Err(reason.into()));
+            }
+            obstacle.is_none()
         });
     }
 

@@ -113,7 +113,9 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     }
     // The time limit does not count the wait for another command.
     drop(console.lock_machine()?);
-    BusyShare::warning().inspect(|warning| console.line(warning));
+    if let Some(warning) = BusyShare::warning() {
+        console.line(&warning);
+    }
     let began = Instant::now();
     let bench = Bench {
         laboratory,

@@ -153,8 +153,10 @@ pub fn execute_run(
         }
         Err(error) => Some(error),
     };
-    if let Some((before, now)) = throttling.zip(Throttling::of_runner_pod()) {
-        before.record_until(now, &folder).inspect(|remark| lines.line(remark));
+    if let Some((before, now)) = throttling.zip(Throttling::of_runner_pod())
+        && let Some(remark) = before.record_until(now, &folder)
+    {
+        lines.line(&remark);
     }
     let records =
         if has_hosts && setup_error.is_some() { FileRecords::read(&folder) } else { FileRecords::default() };

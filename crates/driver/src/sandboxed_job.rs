@@ -29,7 +29,9 @@ pub fn run<T: DeserializeOwned>(words: &[&str], job: &impl Serialize) -> Result<
     let job = serde_json::to_vec(job)?;
     let mut child = command.spawn()?;
     // If the sandbox has already ended, its output says why.
-    let _ = child.stdin.take().map(|mut pipe| pipe.write_all(&job));
+    if let Some(mut pipe) = child.stdin.take() {
+        let _ = pipe.write_all(&job);
+    }
     let output = child.wait_with_output()?;
     let result: Result<T, String> = serde_json::from_slice(&output.stdout)
         .map_err(|_| format!("the sandbox failed: {}", describe(output.status)))?;

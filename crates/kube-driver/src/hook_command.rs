@@ -34,7 +34,9 @@ pub fn hook(options: &KubeHookOptions) -> Exit {
         Ok(evidence) => {
             outln!("{evidence}");
             // Without the file, the output still has it.
-            let _ = var("VQ_EVIDENCE").map(|file| std::fs::write(file, evidence));
+            if let Ok(file) = var("VQ_EVIDENCE") {
+                let _ = std::fs::write(file, evidence);
+            }
             Exit::Pass
         }
         Err(error) => {

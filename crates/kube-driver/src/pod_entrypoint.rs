@@ -164,7 +164,9 @@ fn supervise(home: &Path) -> Result<Exit, CommandError> {
         if should_stop && !is_stopped {
             is_stopped = true;
             let pid = i32::try_from(run.id()).ok().and_then(Pid::from_raw);
-            let _ = pid.map(|pid| kill_process(pid, Signal::INT));
+            if let Some(pid) = pid {
+                let _ = kill_process(pid, Signal::INT);
+            }
         }
         std::thread::sleep(POLL_INTERVAL);
     };

@@ -88,7 +88,10 @@ fn built_in(name: &str) -> Option<Result<(Blueprint, RuleExtras), FileErrors>> {
     let path = built_in_path(name);
     let source = shipped_text(&path).map(|text| Source::new(path, text))?;
     let found = name_in_errors(&source, parse_and_check);
-    Some(found.inspect(|found| drop(parsed.insert(name.to_owned(), found.clone()))))
+    if let Ok(found) = &found {
+        parsed.insert(name.to_owned(), found.clone());
+    }
+    Some(found)
 }
 
 /// The path that a built-in blueprint of this name has.

@@ -81,7 +81,9 @@ async fn carry_out(
                 watches.spawn(watch.run(pod, room.reserve(), removed));
             }
             (Ok(PodCommand::Remove { slot }), _) => {
-                let _ = removals.remove(&slot).map(|remove| remove.send(()));
+                if let Some(remove) = removals.remove(&slot) {
+                    let _ = remove.send(());
+                }
             }
             _ => return Err(KubeError::failed("unknown input", "only a run starts this command")),
         }

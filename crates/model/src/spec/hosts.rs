@@ -69,7 +69,9 @@ impl NodeHost {
             "supervisor": self.supervisor,
             "guessed": self.is_guessed,
         }));
-        self.next_environment.as_ref().inspect(|next| entry["next_environment"] = json!(next));
+        if let Some(next) = &self.next_environment {
+            entry["next_environment"] = json!(next);
+        }
         entry
     }
 }

@@ -24,7 +24,9 @@ pub(crate) fn add_what_ran(plan: &mut UpgradePlan, result: &RunResult, run: &Sav
                 procedure.cluster_id = cluster_id;
                 procedure.key_threshold = key_threshold;
                 for (node, server) in cluster.nodes.iter_mut().zip(balancer_servers) {
-                    server.inspect(|server| node.balancer_server.clone_from(server));
+                    if let Some(server) = server {
+                        node.balancer_server = server;
+                    }
                 }
             }
             ProcedureEvent::Tried(trial) => procedure.trials.push(trial),

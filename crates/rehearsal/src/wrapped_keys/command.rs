@@ -28,7 +28,9 @@ pub fn run(command: &str, blob: &Blob, seal: &str) -> Result<Vec<u8>> {
             .stdout(Stdio::piped())
             .spawn()?;
         // It fits into the pipe, and a command that uses the variable never reads it.
-        let _ = child.stdin.take().map(|mut input| input.write_all(wrapped));
+        if let Some(mut input) = child.stdin.take() {
+            let _ = input.write_all(wrapped);
+        }
         let mut output = Vec::new();
         child
             .stdout

@@ -131,7 +131,9 @@ async fn dispatch(mut reports: Lines<BufReader<ChildStdout>>, slots: Arc<Mutex<S
     while let Some(PodReport::Pod { slot, status }) = next_report(&mut reports).await {
         let pods = &mut slots.lock().unwrap().pods;
         let pod = if status == PodStatus::Gone { pods.remove(&slot) } else { pods.get(&slot).cloned() };
-        pod.inspect(|pod| pod.update(status));
+        if let Some(pod) = pod {
+            pod.update(status);
+        }
     }
     let reason = format!("the command that watches the pods ended: {}", last_words(&log));
     let mut slots = slots.lock().unwrap();

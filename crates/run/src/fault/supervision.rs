@@ -53,7 +53,9 @@ impl FaultContext {
 
     /// Records that a node needs a person, whatever else goes on.
     pub(super) fn stays_down(&self, node: &NodeId, reason: String) -> FaultError {
-        self.cluster.supervised(node).inspect(|server| server.stays_down.store(true, Ordering::Relaxed));
+        if let Some(server) = self.cluster.supervised(node) {
+            server.stays_down.store(true, Ordering::Relaxed);
+        }
         let said = self.cluster.files(node).last_words();
         let failure = RecoveryFailure { node: node.clone(), why: reason.clone(), ended: None, said };
         self.journal.write(Event::StaysDown(failure));

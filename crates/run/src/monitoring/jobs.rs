@@ -220,7 +220,9 @@ impl Placing<'_> {
                 continue;
             }
             let labels = &mut group["labels"];
-            meaning.node().inspect(|node| labels[NODE_LABEL] = self.view.id(*node).as_str().into());
+            if let Some(node) = meaning.node() {
+                labels[NODE_LABEL] = self.view.id(node).as_str().into();
+            }
             match meaning {
                 Meaning::Node(_) | Meaning::Nothing => {}
                 Meaning::Assumed { node, is_uncertain } => {

@@ -81,7 +81,9 @@ pub(super) async fn start(
 ) -> Result<(Credentials, Client)> {
     let blueprint = &scenario.blueprint;
     let formed = crate::site::form(hosted, cluster, &blueprint.seal, options.is_measured, progress).await?;
-    options.on_formed.inspect(|on_formed| on_formed(&formed));
+    if let Some(on_formed) = options.on_formed {
+        on_formed(&formed);
+    }
     let operator = Client::new(&cluster.nodes()[0].endpoint)?.with_token(&formed.access.root_token);
     if hosted.is_vault {
         bootstrap::enable_audit(&operator, blueprint, options.collector, progress).await?;

@@ -17,7 +17,9 @@ async fn with_notes<T>(
         if let Ok(done) = tokio::time::timeout(EVERY, &mut work).await {
             return done;
         }
-        note().inspect(|text| progress.note(text));
+        if let Some(text) = note() {
+            progress.note(&text);
+        }
     }
 }
 

@@ -105,7 +105,9 @@ impl HostedNodes {
     pub async fn install_next(&self, scenario: &Scenario) -> Result<()> {
         let mut next = scenario.clone();
         for host in &mut next.deployment.hosts.listed {
-            host.next_environment.as_ref().inspect(|variables| host.environment.clone_from(variables));
+            if let Some(variables) = &host.next_environment {
+                host.environment.clone_from(variables);
+            }
         }
         let layout = layout(&next, |host| &host.next_config)?;
         self.site.account.note(layout.assumptions);

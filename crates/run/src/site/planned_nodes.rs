@@ -41,9 +41,9 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>, services: &[St
         node.raft_id = config.node_id().filter(is_stated);
         node.has_retry_join =
             ["leader_api_addr", "auto_join"].iter().any(|key| !config.joins(key).is_empty());
-        store_path(&config)
-            .filter(|path| path.starts_with('/') && is_stated(path))
-            .inspect(|path| node.store.clone_from(path));
+        if let Some(path) = store_path(&config).filter(|path| path.starts_with('/') && is_stated(path)) {
+            node.store = path;
+        }
     }
     nodes
 }

@@ -111,7 +111,9 @@ fn cluster(scenario: &Scenario, blueprint_beside: &str) -> Node {
         file.set("fill", keys);
     }
     let braced = |entries: &String| Node::Verbatim(format!("{{ {entries} }}"));
-    deployment.membership.autopilot.words().inspect(|options| file.set("autopilot", braced(options)));
+    if let Some(options) = deployment.membership.autopilot.words() {
+        file.set("autopilot", braced(&options));
+    }
     let path = &deployment.client_path;
     file.set("balancers", Node::List(client_path::balancers(path).iter().map(braced).collect()));
     file.set("clients", Node::List(client_path::clients(path).iter().map(braced).collect()));

@@ -58,11 +58,12 @@ impl Slot {
         let Some(hosted) = &self.hosted else {
             return plugins.map_or(Ok(()), |(_, folder)| set_plugin_directory(&self.folder.config(), folder));
         };
-        hosted
-            .by_version
-            .get()
-            .inspect(|launches| hosted.launch.lock().unwrap().clone_from(&launches[version_index]));
-        plugins.inspect(|(other, folder)| hosted.host.files.rebind(other, folder));
+        if let Some(launches) = hosted.by_version.get() {
+            hosted.launch.lock().unwrap().clone_from(&launches[version_index]);
+        }
+        if let Some((other, folder)) = plugins {
+            hosted.host.files.rebind(other, folder);
+        }
         Ok(())
     }
 
@@ -98,7 +99,9 @@ impl Slot {
         }
         let process = guard.as_mut()?;
         let status = process.ended()?;
-        self.hosted.as_ref().inspect(|hosted| hosted.close_port());
+        if let Some(hosted) = &self.hosted {
+            hosted.close_port();
+        }
         let code = status.code().or_else(|| Some(128 + status.signal()?)).unwrap_or_default();
         Some(UnexpectedExit::of_code(process.how_ended()?, code))
     }

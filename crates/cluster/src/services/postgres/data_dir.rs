@@ -71,7 +71,9 @@ impl DataDir {
 
 impl Drop for DataDir {
     fn drop(&mut self) {
-        let _ = self.disk.as_deref().map(MountedDisk::close);
+        if let Some(disk) = &self.disk {
+            let _ = disk.close();
+        }
         let _ = fs::remove_dir_all(&self.root);
         if let Some(link) = &self.link {
             let _ = fs::remove_file(link);

@@ -183,7 +183,9 @@ impl Instance {
 impl Drop for Instance {
     fn drop(&mut self) {
         // Paused children would stay for ever.
-        let _ = self.pid().map(process_tree::resume);
+        if let Some(pid) = self.pid() {
+            let _ = process_tree::resume(pid);
+        }
         let Some(process) = self.process.as_mut() else { return };
         // First a clean shutdown, so that it releases its shared memory. Then SIGKILL, in case it still runs.
         let _ = process.signal(Signal::INT);

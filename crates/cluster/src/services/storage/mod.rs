@@ -292,6 +292,8 @@ impl SharedStorage for StorageServer {
             tracing::info!("the rows of PostgreSQL were not saved: {reason}");
         }
         let _ = self.end(true).await;
-        let _ = self.disk.as_deref().map(MountedDisk::close);
+        if let Some(disk) = &self.disk {
+            let _ = disk.close();
+        }
     }
 }

@@ -336,7 +336,9 @@ fn supervision(service: &Node, is_swarm: bool, container: &mut Container) {
     // Only Swarm restarts an unhealthy container.
     let unfollowed = ["mem_limit", "deploy.resources.limits.memory", "pids_limit", "read_only", "post_start"];
     for key in unfollowed.into_iter().chain(is_swarm.then_some("healthcheck")) {
-        service.at(key).inspect(|written| process.skip(&written.location, key));
+        if let Some(written) = service.at(key) {
+            process.skip(&written.location, key);
+        }
     }
     if matches!(policy, "always" | "unless-stopped" | "any") {
         container.trigger = Trigger::Supervised;

@@ -77,7 +77,9 @@ impl<'c> ContainerServer<'c> {
         for (interface, name) in
             [("CLUSTER_INTERFACE", "VAULT_CLUSTER_ADDR"), ("REDIRECT_INTERFACE", "VAULT_API_ADDR")]
         {
-            self.command.variable(interface).inspect(|_| process.set_variable(name, UNKNOWN));
+            if self.command.variable(interface).is_some() {
+                process.set_variable(name, UNKNOWN);
+            }
         }
         let mut names = self.container.names.clone();
         names.retain(|name| !has_gap(name));

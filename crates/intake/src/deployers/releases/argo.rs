@@ -169,9 +169,9 @@ pub fn application_set(set: &Object, files: &ReleaseFiles) -> Option<Bundle> {
             application.node.set("kind", Node::from_text("Application", &template.location));
             let mut fill = |source: &Source| {
                 let rendered = render(source, &parameters);
-                rendered
-                    .gap
-                    .inspect(|location| application.origin.gap(location, "is too dynamic to be evaluated"));
+                if let Some(location) = &rendered.gap {
+                    application.origin.gap(location, "is too dynamic to be evaluated");
+                }
                 rendered.source.text
             };
             rewrite(&mut application.node, "{{", &mut fill);

@@ -151,7 +151,9 @@ impl Opened {
                 let origin = &mut self.install.origin;
                 origin.files.push(file.source.file.clone());
                 origin.move_to(file, files);
-                file.fault().inspect(|location| origin.gap(location, "is not valid YAML"));
+                if let Some(location) = file.fault() {
+                    origin.gap(location, "is not valid YAML");
+                }
                 file.documents().to_vec()
             }
         };

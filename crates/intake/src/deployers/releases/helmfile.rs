@@ -106,7 +106,9 @@ fn release(
         };
         if let Some(template) = files.get(&path).filter(|named| named.name.ends_with(".gotmpl")) {
             let rendered = render(template.source, &context);
-            rendered.gap.inspect(|location| origin.gap(location, "is too dynamic to be evaluated"));
+            if let Some(location) = &rendered.gap {
+                origin.gap(location, "is too dynamic to be evaluated");
+            }
             origin.files.push(template.source.file.clone());
             let value = crate::yaml_tree::Value::Text(rendered.source);
             layers.push(Layer::Inline(Node { location: template.location(), value }));

@@ -280,10 +280,9 @@ fn server(bare: &Bare, base: Option<&Bare>) -> HelmServer {
     for layer in layers() {
         origin.files.push(layer.file.source.file.clone());
         origin.command += &format!(" -f {}", layer.file.source.file.display());
-        layer
-            .file
-            .fault()
-            .inspect(|location| origin.gap(location, "is a template whose variables are not known"));
+        if let Some(location) = layer.file.fault() {
+            origin.gap(location, "is a template whose variables are not known");
+        }
     }
     if bare.is_nested || bare.file.fault().is_some() {
         origin.command = format!("helm get manifest {name}");

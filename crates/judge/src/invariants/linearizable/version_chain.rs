@@ -235,8 +235,9 @@ impl Pool {
         if exact.is_some() {
             return exact;
         }
-        plain.inspect(|_| {
+        if plain.is_some() {
             self.plain.pop();
-        })
+        }
+        plain
     }
 }
