@@ -1,5 +1,5 @@
 //! `vaultquake kube` and the backend `kubernetes` on a real Kubernetes, which the script `cluster` starts on
-//! this machine. VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first two.
+//! this machine. VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first three.
 //! Without it they are ignored. This does not count as a skip, because they change the network of this
 //! machine, and the first time they download Kubernetes.
 //!
@@ -28,12 +28,16 @@ pub fn run_all(group: &mut Group) {
     group.require_one_thread();
     let wanted = match std::env::var("VAULTQUAKE_KUBERNETES").as_deref() {
         Err(_) | Ok("" | "0") => 0,
-        Ok("short") => 2,
+        Ok("short") => 3,
         Ok(_) => usize::MAX,
     };
     let tests: &[(&str, Test)] = &[
         ("check_names_what_is_wrong_with_the_chart", the_chart_is_checked),
         ("a_leader_kill_under_two_runner_pods_ends_in_a_report", leader_kill),
+        (
+            "a_full_quota_is_left_to_the_servers_and_is_no_pass",
+            applications::a_full_quota_is_left_to_the_servers,
+        ),
         ("a_killed_harness_leaves_nothing", killed_harness),
         ("a_killed_runner_pod_leaves_nothing", killed_runner),
         ("a_lost_further_runner_pod_is_no_failure_of_the_servers", lost_further_runner),
@@ -43,10 +47,6 @@ pub fn run_all(group: &mut Group) {
         (
             "new_pods_wait_for_their_secret_as_long_as_the_outage",
             applications::pods_wait_as_long_as_the_outage,
-        ),
-        (
-            "a_full_quota_is_left_to_the_servers_and_is_no_pass",
-            applications::a_full_quota_is_left_to_the_servers,
         ),
         ("a_killed_runner_pod_leaves_no_application", applications::a_lost_runner_leaves_no_pods),
         ("a_server_without_its_volume_is_joined_again", |testbed| lost_volume(testbed, Layout::NodeIds)),
