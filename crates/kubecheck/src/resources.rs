@@ -5,8 +5,8 @@ use k8s_openapi::api::admissionregistration::v1::MutatingWebhookConfiguration;
 use k8s_openapi::api::apps::v1::{Deployment, StatefulSet};
 use k8s_openapi::api::batch::v1::CronJob;
 use k8s_openapi::api::core::v1::{
-    ConfigMap, LimitRange, Namespace, Node, PersistentVolume, PersistentVolumeClaim, Pod, ResourceQuota,
-    Secret, Service, ServiceAccount,
+    ConfigMap, Container, LimitRange, Namespace, Node, PersistentVolume, PersistentVolumeClaim, Pod, PodSpec,
+    ResourceQuota, Secret, Service, ServiceAccount,
 };
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
@@ -197,6 +197,15 @@ pub fn fulfils(labels: &Labels, key: &str, operator: &str, values: &[String]) ->
         "DoesNotExist" => has.is_none(),
         _ => false,
     }
+}
+
+/// The most that the containers of a pod need at once. Init containers run before the others, unless they are
+/// sidecars.
+pub fn need_of_pod(pod: &PodSpec, need: impl Fn(&Container) -> u128) -> u128 {
+    let (sidecars, before): (Vec<_>, Vec<_>) =
+        items(&pod.init_containers).iter().partition(|it| it.restart_policy.is_some());
+    let together = pod.containers.iter().chain(sidecars).map(&need).fold(0, u128::saturating_add);
+    before.into_iter().map(&need).fold(together, u128::max)
 }
 
 /// The value of a quantity such as `100m` or `1.5Gi`.

@@ -5,13 +5,13 @@ use crate::runner::admission::{amount, covers, left};
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use vaultquake_kubecheck::resources::{Resources, items, name};
+use vaultquake_kubecheck::resources::{Resources, name, need_of_pod};
+use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
 pub struct QuotaRoom {
     /// `None` if no quota counts the pods.
     tightest: Option<Limit>,
-    free: Arc<Semaphore>,
 }
 
 /// One entry of a quota.
@@ -20,6 +20,7 @@ struct Limit {
     key: String,
     /// The number of further pods that it admits.
     pods: u8,
+    free: Arc<Semaphore>,
 }
 
 impl QuotaRoom {
@@ -28,30 +29,28 @@ impl QuotaRoom {
         let mut limits = Vec::new();
         for quota in namespace.quotas.iter().filter(|quota| covers(quota, pod)) {
             for (key, _) in quota.spec.iter().flat_map(|spec| spec.hard.iter().flatten()) {
-                if let Some(pods) = left(quota, key).and_then(|left| left.checked_div(usage(pod, key))) {
-                    let pods = u8::try_from(pods).unwrap_or(u8::MAX);
-                    limits.push(Limit { quota: name(quota).to_owned(), key: key.clone(), pods });
-                }
+                let Some(left) = left(quota, key) else { continue };
+                let Some(pods) = u128::from(left).checked_div(usage(pod, key)) else { continue };
+                let pods = u8::try_from(pods).unwrap_or(u8::MAX);
+                let free = Arc::new(Semaphore::new(pods.into()));
+                limits.push(Limit { quota: name(quota).to_owned(), key: key.clone(), pods, free });
             }
         }
-        let tightest = limits.into_iter().min_by_key(|limit| limit.pods);
-        let pods = tightest.as_ref().map_or(0, |limit| limit.pods);
-        Self { tightest, free: Arc::new(Semaphore::new(pods.into())) }
+        Self { tightest: limits.into_iter().min_by_key(|limit| limit.pods) }
     }
 
     /// Takes the room of one pod, until the result is dropped.
     pub fn reserve(&self) -> Result<Reservation> {
-        let Some(Limit { quota, key, pods }) = &self.tightest else {
+        let Some(Limit { quota, key, pods, free }) = &self.tightest else {
             return Ok(Reservation { _permit: None });
         };
-        match self.free.clone().try_acquire_owned() {
-            Ok(permit) => Ok(Reservation { _permit: Some(permit) }),
-            Err(_) => Err(format!(
+        let Ok(permit) = free.clone().try_acquire_owned() else {
+            bail!(
                 "the pod was not created, because it would have exceeded quota {quota}, which has room for \
                  {pods} of the applications' pods; raise its `{key}`"
-            )
-            .into()),
-        }
+            );
+        };
+        Ok(Reservation { _permit: Some(permit) })
     }
 }
 
@@ -59,8 +58,8 @@ pub struct Reservation {
     _permit: Option<OwnedSemaphorePermit>,
 }
 
-/// What the pod counts for in this entry of a quota. Its init containers end before the others start.
-fn usage(pod: &PodSpec, key: &str) -> u64 {
+/// What the pod counts for in this entry of a quota.
+fn usage(pod: &PodSpec, key: &str) -> u128 {
     if matches!(key, "pods" | "count/pods") {
         return 1;
     }
@@ -71,8 +70,7 @@ fn usage(pod: &PodSpec, key: &str) -> u64 {
             None => amount(&resources.requests, key.trim_start_matches("requests.")),
         }
     };
-    let running = pod.containers.iter().filter_map(of_container).sum();
-    items(&pod.init_containers).iter().filter_map(of_container).fold(running, u64::max)
+    need_of_pod(pod, |container| of_container(container).unwrap_or(0).into())
 }
 
 #[cfg(test)]

@@ -2,7 +2,7 @@
 
 use crate::check::finding::{Change, Checked, Code, Fix, Severity};
 use crate::check::server::Server;
-use crate::resources::{items, name, number};
+use crate::resources::{items, name, need_of_pod, number};
 use k8s_openapi::api::core::v1::{Container, LimitRange, LimitRangeItem, PodSpec, ResourceQuota};
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use std::collections::BTreeMap;
@@ -61,15 +61,8 @@ impl Side {
             .or_else(|| ranges(server, "Container").find_map(default))
     }
 
-    /// Init containers run before the others, unless they are sidecars.
     fn of_pod(self, server: &Server, pod: &PodSpec, resource: &str) -> u128 {
-        let (sidecars, before): (Vec<_>, Vec<_>) =
-            items(&pod.init_containers).iter().partition(|it| it.restart_policy.is_some());
-        let of = |container| self.amount(server, container, resource).unwrap_or(0);
-        before
-            .into_iter()
-            .map(of)
-            .fold(pod.containers.iter().chain(sidecars).map(of).fold(0, u128::saturating_add), u128::max)
+        need_of_pod(pod, |container| self.amount(server, container, resource).unwrap_or(0))
     }
 }
 
