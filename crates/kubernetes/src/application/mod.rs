@@ -106,6 +106,8 @@ async fn prepare(
     runner: Option<&str>,
     files: Vec<(String, String)>,
 ) -> Result<Prepared, KubeError> {
+    // The pods of an earlier run would count against the quotas that are read next.
+    remove_all(api).await?;
     let pods = api.namespaced::<Pod>();
     let owners = pods.get(server).await?.metadata.owner_references;
     let set =
@@ -122,7 +124,6 @@ async fn prepare(
         .map_err(|reason| KubeError::failed(server, reason))?;
     let runner = runner.and_then(|name| servers.pod(name));
 
-    remove_all(api).await?;
     let metadata = manifest::metadata(APPLICATION, runner);
     match api.namespaced().create(&ServiceAccount { metadata: metadata.clone(), ..Default::default() }).await
     {
