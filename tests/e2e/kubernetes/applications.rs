@@ -26,6 +26,12 @@ fn startup(directory: &Path) -> ObjectiveRow {
     rows.into_iter().find(|row| row.id == "client.startup").expect("the row")
 }
 
+fn wait_for_pod(testbed: &Testbed, name: &str) {
+    wait_for(name, RUN_WITHIN, || {
+        if testbed.shell("k get pods --output name").contains(name) { Some(()) } else { None }
+    });
+}
+
 pub fn pods_wait_as_long_as_the_outage(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
@@ -59,18 +65,32 @@ pub fn a_full_quota_is_left_to_the_servers(testbed: &mut Testbed) {
     testbed.wait_until_as(&before);
 }
 
+/// The run has read the quotas before this one exists, so the refusal is that of Kubernetes.
+pub fn a_later_quota_is_inconclusive(testbed: &mut Testbed) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    let directory = place("pods-later-quota");
+    let run = run(testbed, &directory, "< 45 s", "{ at: 0s, pause: leader, heal_after: 15s }");
+    wait_for_pod(testbed, "vaultquake-application-1");
+    testbed.shell("k create quota pods --hard pods=6");
+    let ended = run.end(RUN_WITHIN);
+    testbed.shell("k delete quota pods");
+    ended.expect_code(2);
+    let row = startup(&directory);
+    assert!(row.verdict == Verdict::Inconclusive, "{row:?}");
+    assert!(
+        row.note.contains("Kubernetes refused the pod") && row.note.contains("exceeded quota"),
+        "{row:?}"
+    );
+    testbed.wait_until_as(&before);
+}
+
 pub fn a_lost_runner_leaves_no_pods(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
     let run =
         run(testbed, &place("pods-runner-lost"), "< 45 s", "{ at: 0s, kill: leader, heal_after: 120s }");
-    wait_for("a second pod", RUN_WITHIN, || {
-        if testbed.shell("k get pods --output name").contains("vaultquake-application-2") {
-            Some(())
-        } else {
-            None
-        }
-    });
+    wait_for_pod(testbed, "vaultquake-application-2");
     testbed.kill_pod("vaultquake-runner");
     run.end(RUN_WITHIN).expect_code(3);
     testbed.wait_until_as(&before);

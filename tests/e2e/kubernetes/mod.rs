@@ -48,6 +48,7 @@ pub fn run_all(group: &mut Group) {
             "new_pods_wait_for_their_secret_as_long_as_the_outage",
             applications::pods_wait_as_long_as_the_outage,
         ),
+        ("pods_that_a_quota_refuses_are_no_pass", applications::a_later_quota_is_inconclusive),
         ("a_killed_runner_pod_leaves_no_application", applications::a_lost_runner_leaves_no_pods),
         ("a_server_without_its_volume_is_joined_again", |testbed| lost_volume(testbed, Layout::NodeIds)),
         ("a_server_without_its_volume_joins_by_itself", |testbed| lost_volume(testbed, Layout::Mended)),
