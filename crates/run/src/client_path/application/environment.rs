@@ -4,6 +4,7 @@ use super::access::Access;
 use crate::client_path::setting::ClientEnvironment;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use std::collections::HashSet;
 use std::ffi::OsString;
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -84,9 +85,42 @@ fn write_bundle(ca_file: &Path) -> std::io::Result<PathBuf> {
     }
     let users_files = BUNDLE_VARIABLES.into_iter().filter_map(std::env::var_os);
     for text in users_files.filter_map(|file| fs::read_to_string(file).ok()) {
-        bundle += &format!("\n{text}");
+        bundle += &format!("\n{}", text.trim_start_matches('\u{feff}'));
     }
     let path = ca_file.with_file_name(BUNDLE_FILE);
-    fs::write(&path, bundle)?;
+    fs::write(&path, without_repeats(&bundle))?;
     Ok(path)
+}
+
+/// The variables often all name the CAs of the machine. OpenSSL parses the whole bundle at each start of a
+/// program, so every copy would slow the application down.
+fn without_repeats(pem: &str) -> String {
+    const BEGIN: &str = "\n-----BEGIN ";
+    let mut seen = HashSet::new();
+    let mut distinct = String::new();
+    for block in format!("\n{pem}").split(BEGIN).skip(1) {
+        let content = block.split_once("-----END ").map_or(block, |(content, _)| content);
+        if seen.insert(content.split_whitespace().collect::<String>()) {
+            distinct += BEGIN;
+            distinct += block;
+        }
+    }
+    distinct
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_bundle_has_each_certificate_once_however_it_is_wrapped() {
+        let block =
+            |label: &str, content: &str| format!("-----BEGIN {label}-----\n{content}\n-----END {label}-----");
+        let first = block("CERTIFICATE", "AAAA\nBBBB");
+        let again = block("CERTIFICATE", "AAAABBBB").replace('\n', "\r\n");
+        let second = block("CERTIFICATE", "CCCC");
+        let with_trust = block("TRUSTED CERTIFICATE", "CCCC");
+        let bundle = format!("{first}\n{second}\n{again}\n# A comment\n{with_trust}\n{first}");
+        assert_eq!(without_repeats(&bundle), format!("\n{first}\n{second}\n{with_trust}"));
+    }
 }
