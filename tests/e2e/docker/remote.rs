@@ -10,6 +10,7 @@ use std::path::Path;
 use std::process::{Child, Command, Stdio};
 use tempfile::TempDir;
 use vaultquake_cluster::server::ServerBinary;
+use vaultquake_model::record::read_run;
 
 const FILES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/engine");
 
@@ -94,10 +95,13 @@ fn images_run_as_they_are(engine: &RemoteEngine) {
     engine.build("old", FROM, "");
     engine.build("new", TO, "");
     let scenario = include_str!("../../engine/every-fault.yaml");
-    let run =
-        finish(engine.run(&place("every-fault"), scenario, "--from image:team:old --to image:team:new"));
+    let directory = place("every-fault");
+    fs::write(directory.join("known-findings.yaml"), include_str!("../../engine/known-findings.yaml"))
+        .unwrap();
+    let run = finish(engine.run(&directory, scenario, "--from image:team:old --to image:team:new"));
     run.ended.expect_code(0);
     assert_eq!(result(&run.folder).faults.iter().filter(|fault| fault.applied_ms.is_some()).count(), 6);
+    assert_eq!(read_run(&run.folder).unwrap().info.known_findings.len(), 1, "the runner got the file");
     let log = fs::read_to_string(run.folder.logs().join("n2.log")).unwrap();
     assert!(log.contains("entered as 100"), "{log}");
 
