@@ -87,6 +87,7 @@ const ON_A_CALM_MACHINE: Groups = &[
     ("config_service", config_service::run_all),
     ("live", live::run_on_a_calm_machine),
     ("twin", twin::run_on_a_calm_machine),
+    ("applications", applications::run_on_a_calm_machine),
     ("following", following::run_all),
     ("vault", vault::run_on_a_calm_machine),
 ];

@@ -16,19 +16,27 @@ const SECRET: &str = "correct-horse-battery";
 
 pub fn run_all(group: &mut Group) {
     let trials = vec![
-        group.trial("only_those_with_a_planted_bug_fail", || Ok(()), |()| planted_bugs()),
         group.trial("a_missing_secret_is_named_and_a_given_one_stays_private", || Ok(()), |()| secrets()),
         group.trial("each_login_works_and_its_refusal_is_quoted", || Ok(()), |()| kinds::logins()),
-        group.trial(
-            "long_lived_tokens_show_what_short_ones_hide",
-            || Ok(()),
-            |()| kinds::long_lived_tokens(),
-        ),
         group.trial("a_job_is_judged_by_its_exit_code", || Ok(()), |()| kinds::jobs()),
     ];
     group.share_machine(trials);
     let trials = known_bugs::trials(group);
     group.share_machine(trials);
+}
+
+/// Their applications show their bugs only if they keep their pace, within TTLs of a few seconds.
+pub fn run_on_a_calm_machine(group: &mut Group) {
+    let trials = vec![
+        group.trial("only_those_with_a_planted_bug_fail", || Ok(()), |()| planted_bugs()),
+        group.trial(
+            "long_lived_tokens_show_what_short_ones_hide",
+            || Ok(()),
+            |()| kinds::long_lived_tokens(),
+        ),
+    ];
+    group.require_one_thread();
+    group.run(trials);
 }
 
 fn planted_bugs() -> Result<(), Failed> {
