@@ -23,8 +23,12 @@ pub fn register(cases: &mut Cases) {
         let mut agent = ctx.agent(&method, &kv_template(&kv.data("engine"), "api_key", "key.txt"))?;
         agent.renders("key.txt", "first").await?;
         let judged = async {
-            ctx.put("sys/step-down", json!({})).await?.succeeds()?;
-            ctx.anonymous().wait_for_status("sys/health", 429, ELECTED_WITHIN).await?;
+            let response = ctx.put("sys/step-down", json!({})).await?;
+            // The node still leads when it responds. If the case ended now, `leads_again` would find nothing
+            // to do, and the next case would meet the election.
+            let became_standby = ctx.anonymous().wait_for_status("sys/health", 429, ELECTED_WITHIN).await;
+            response.succeeds()?;
+            became_standby?;
             ctx.eventually(ELECTED_WITHIN, || async {
                 standby
                     .put(&kv.data("engine"), json!({ "data": { "api_key": "second" } }))
