@@ -16,7 +16,7 @@ inputs:
     description: Name of the artifact with the reports. It must be unique in the workflow run.
     default: vaultquake-reports
   evidence:
-    description: With `true`, the artifact also has the journal, the history and the servers' logs. It never has private/.
+    description: With `true`, the artifact also has the journal, the history and the servers' logs, but not the nodes' data.
     default: "false"
   allow-inconclusive:
     description: With `true`, exit code 2 is a warning and does not fail the step.
@@ -145,10 +145,7 @@ runs:
         fi
         [ -d "$FOLDER/runs" ] || exit 0
         # Undoes what a killed run has left behind.
-        for runs in "$FOLDER/runs" "$FOLDER"/runs/*/runs; do
-          [ -d "$runs" ] || continue
-          "$FOLDER/vaultquake/bin/vaultquake" clean "$runs" || echo "::warning::not everything could be cleaned up"
-        done
+        "$FOLDER/vaultquake/bin/vaultquake" clean "$FOLDER/runs" || echo "::warning::not everything could be cleaned up"
         cd "$FOLDER/runs"
         if [ -f nights.json ]; then
           install -D -m 644 nights.json "$NIGHTS"

@@ -58,7 +58,8 @@
     - |
       nights=$CI_PROJECT_DIR/.vaultquake/nights/nights.json
       [ ! -f "$nights" ] || install -D -m 644 "$nights" "$folder/runs/nights.json"
-      vaultquake "${words[@]}" &
+      # `after_script` may run in a new container, and needs the record from which a cluster is healed.
+      XDG_STATE_HOME=$folder/state vaultquake "${words[@]}" &
       run=$!
       # GitLab skips `after_script` when a job times out, and faults would stay. So the command is interrupted in time to
       # heal, and killed in time for `after_script`. RUNNER_SCRIPT_TIMEOUT could not follow each job's own timeout.
@@ -80,10 +81,8 @@
       mkdir "$reports"
       if [ -d "$folder/runs" ]; then
         # Undoes what a killed run has left behind.
-        for runs in "$folder/runs" "$folder"/runs/*/runs; do
-          [ -d "$runs" ] || continue
-          "$folder/vaultquake/bin/vaultquake" clean "$runs" || echo 'vaultquake: not everything could be cleaned up' >&2
-        done
+        XDG_STATE_HOME=$folder/state "$folder/vaultquake/bin/vaultquake" clean "$folder/runs" ||
+          echo 'vaultquake: not everything could be cleaned up' >&2
         [ ! -f "$folder/runs/nights.json" ] ||
           install -D -m 644 "$folder/runs/nights.json" "$CI_PROJECT_DIR/.vaultquake/nights/nights.json"
         wanted=(-name '*.html' -o -name '*.md' -o -name junit.xml -o -name result.json -o -name copy.json -o -name to-accept.yaml)

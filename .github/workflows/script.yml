@@ -41,7 +41,7 @@ jobs:
         with:
           path: reports/nightly/nights.json
           key: nights-${{ github.run_id }}-${{ github.run_attempt }}
-      - name: Pack the reports, without the tokens and keys in private/
+      - name: Pack the reports, without the nodes' data in private/
         if: ${{ !cancelled() && inputs.script != 'run' }}
         run: sudo tar --exclude=private -czf reports.tar.gz reports
       - uses: actions/upload-artifact@v6

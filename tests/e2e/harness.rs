@@ -8,6 +8,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 use vaultquake_model::record::{RunFolder, find_run_folders};
+use vaultquake_model::secret_scan::Secret;
 use vaultquake_model::{Event, RunResult};
 
 /// Other runs may be using the machine, and their queue can be long.
@@ -240,9 +241,15 @@ pub fn recheck(folder: &RunFolder) -> (Ended, RunResult) {
 pub struct Finished {
     pub folder: RunFolder,
     pub ended: Ended,
+    /// The tokens and keys of its cluster, which can be read only while it runs.
+    pub secrets: Vec<Secret>,
 }
 
 pub fn finish(mut running: Running) -> Finished {
     let folder = running.folder();
-    Finished { ended: running.end(RUN_WITHIN), folder }
+    let secrets = wait_for("the keys or the program's end", RUN_WITHIN, || match folder.secrets().unwrap() {
+        Some(keys) => Some(keys.secrets),
+        None => running.child.try_wait().unwrap().map(|_| Vec::new()),
+    });
+    Finished { ended: running.end(RUN_WITHIN), folder, secrets }
 }

@@ -22,6 +22,7 @@ mod hosted_balancer;
 mod hosts;
 #[cfg(feature = "kubernetes")]
 mod kubernetes;
+mod leaks;
 mod links;
 mod live;
 mod netns;
@@ -65,6 +66,7 @@ const BESIDE_A_BUILD: Groups = &[
     ("sites", sites::run_all),
     ("vault", vault::run_all),
     ("applications", applications::run_all),
+    ("leaks", leaks::run_all),
     ("client_files", client_files::run_all),
     ("client_path", client_path::run_all),
     ("supervisor", supervisor::run_all),

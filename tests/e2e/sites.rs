@@ -26,7 +26,7 @@ pub fn run_all(group: &mut Group) {
 
 /// The run must pass, and every round trip must have been reached before and after its faults.
 fn results_of(running: Running) -> SiteResults {
-    let Finished { ended, folder } = finish(running);
+    let Finished { ended, folder, .. } = finish(running);
     ended.expect_code(0);
     assert!(ended.all().contains("Round trips reached: east to west"), "{}", ended.all());
     let results = result(&folder).sites.unwrap();

@@ -313,7 +313,7 @@ impl Session<'_> {
         let diff = vaultquake_intake::patch(&trials.edits, &apply_in)?;
         let folder = RunFolder::at(&self.folder);
         let written = if diff.has_secret {
-            RunFolder::make(&self.folder)?.write_secret(PATCH, diff.text.as_ref())?
+            folder.make_state()?.write_secret(PATCH, diff.text.as_ref())?
         } else {
             folder.write_whole(PATCH, diff.text.as_ref())?
         };
@@ -326,7 +326,7 @@ impl Session<'_> {
             .collect();
         let forecast =
             if is_exact && not_tried.is_empty() { Some(forecast(&patched, self.options.slo)) } else { None };
-        let file = written.strip_prefix(&self.folder)?.to_owned();
+        let file = written.strip_prefix(&self.folder).unwrap_or(&written).to_owned();
         Ok((
             trials.fixes,
             Some(Patch { file, apply_in, side_effects: trials.side_effects, not_tried, forecast }),

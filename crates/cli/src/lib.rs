@@ -36,6 +36,8 @@ pub fn main(dispatch: fn(Command) -> Exit) -> ExitCode {
         errln!("{FIRST}");
         return Exit::Usage.into();
     }
+    let name =
+        matches.as_ref().ok().and_then(|matches| matches.subcommand_name()).unwrap_or_default().to_owned();
     let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
         Err(error) => {
@@ -45,7 +47,7 @@ pub fn main(dispatch: fn(Command) -> Exit) -> ExitCode {
         }
     };
     logging::init(cli.verbose);
-    commands::prepare_machine(&cli.command);
+    commands::prepare_machine(&name, &cli.command);
     // A bug of the harness must not look like a verdict on the server. The message of the panic is already on
     // stderr.
     let exit = std::panic::catch_unwind(|| dispatch(cli.command)).unwrap_or_else(|_| {

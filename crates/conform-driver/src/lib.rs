@@ -19,6 +19,7 @@ use vaultquake_docker_driver::server_image::in_containers;
 use vaultquake_driver::accept_file::AcceptFile;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
+use vaultquake_driver::finish_folder::finish_folder;
 use vaultquake_driver::frontend::{errln, outln, wants_colour};
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::options::{Backend, ConformFormat, ConformOptions, ServerChoice, command_line};
@@ -32,6 +33,7 @@ use vaultquake_model::{
     Blueprint, CaseOutcome, CaseResult, CaseStatus, ConformanceResult, Server, ServerConformance, Verdict,
 };
 use vaultquake_report as report;
+use vaultquake_run::folder_secrets::mask_logs;
 use vaultquake_run::runner::{BackendChoice, Stop};
 use vaultquake_scenario::find_blueprint;
 
@@ -104,7 +106,11 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
         let folder = RunFolder::make(at).map_err(CommandError::setup)?;
         let part =
             terminal.part(several.then(|| format!("{} {}", column.server.product, column.server.version)));
-        match runtime.block_on(request.column(column, &folder, &part, &stop))? {
+        let outcome = runtime.block_on(request.column(column, &folder, &part, &stop));
+        args.service.config_service_command.iter().for_each(|line| folder.mask().add_command(line));
+        mask_logs(&folder);
+        finish_folder(&folder).map_err(CommandError::setup)?;
+        match outcome? {
             Some((server, proof)) => {
                 servers.push(server);
                 proofs.extend(proof);
@@ -266,7 +272,6 @@ fn write_reports(result: &ConformanceResult, format: ConformFormat, folder: &Run
     folder.write_whole("report.html", html.as_bytes())?;
     if result.verdict == Verdict::Pass {
         let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
-        let _ = std::fs::remove_dir_all(folder.private().join("spares"));
     }
     match format {
         ConformFormat::Text => {

@@ -4,6 +4,7 @@ use crate::attach::load_the_balancer;
 use crate::cpu_throttling::Throttling;
 use crate::exit::Exit;
 use crate::file_records::FileRecords;
+use crate::finish_folder::finish_folder;
 use crate::frontend::{errln, outln};
 use crate::load_scenarios::LoadedScenario;
 use crate::options::{Backend, KubeOptions, RunOptions, command_line};
@@ -141,12 +142,12 @@ pub fn execute_run(
     let setup_error = match ended {
         Ok(()) => None,
         Err(RunError::Unsupported { backend, what }) => {
-            let _ = std::fs::remove_dir_all(folder.root());
+            let _ = folder.remove();
             let backend = if options.kube.is_named() { "kubernetes" } else { backend };
             return RunOutcome::Unsupported(format!("unsupported on the {backend} backend: {what}"));
         }
         Err(RunError::Bootstrap(BootstrapError::WrongKeys(reason))) => {
-            let _ = std::fs::remove_dir_all(folder.root());
+            let _ = folder.remove();
             let reason = format!("the keys do not open the snapshot: {reason}");
             lines.last(|| errln!("vaultquake: {reason}"));
             return RunOutcome::WrongKeys(reason);
@@ -163,17 +164,29 @@ pub fn execute_run(
     if let Some(scenario) = records.fallback(&planned.scenario) {
         let planned = LoadedScenario { scenario, ..planned.clone() };
         lines.finish();
-        let _ = std::fs::remove_dir_all(folder.root());
+        let _ = folder.remove();
         let job = Job { planned: &planned, ..*job };
         return execute_run(invocation, &job, target, siblings, stop);
     }
     let judged = judge_with_details(&folder);
-    let with_folder = |text: &str| format!("{text}\n  files of the run: {}", folder.root().display());
+    let leaked = if setup_error.is_some() { leak(&folder).ok().flatten() } else { None };
+    if judged.as_ref().is_ok_and(|(judged, _)| judged.exit() == Exit::Pass) {
+        // Raft data and audit files are kept as evidence of a failure. After a pass they would only use up
+        // disk space.
+        let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
+        let _ = std::fs::remove_dir_all(folder.private().join("hosts"));
+    }
+    let mut unfinished = None;
+    lines.last(|| unfinished = finish_folder(&folder).err());
+    let with_folder = |text: &str| {
+        let left = unfinished.iter().map(|error| format!("\n  {error}")).collect::<String>();
+        format!("{text}\n  files of the run: {}{left}", folder.root().display())
+    };
     if let Some(error) = setup_error {
         if !error.last_lines().is_empty() {
             lines.last(|| errln!("the last lines of the hook:\n  {}", error.last_lines().join("\n  ")));
         }
-        if let Ok(Some(leak)) = leak(&folder) {
+        if let Some(leak) = leaked {
             return harness_error(with_folder(&format!("the setup failed, and {leak}")));
         }
         // Nothing was measured. The reports say so, and the terminal shows only the reason.
@@ -186,7 +199,7 @@ pub fn execute_run(
             outcome
         };
     }
-    let judged = match judged {
+    let (mut judged, details) = match judged {
         Ok(judged) => judged,
         Err(error) => {
             // The first write that failed is the cause. The error of the report only follows from it.
@@ -197,7 +210,8 @@ pub fn execute_run(
             return report(HarnessError { message: with_folder(&cause), cause, is_of_setup: false });
         }
     };
-    print_verdict(judged, &folder, &lines, stop)
+    judged.harness_failed = judged.harness_failed.or(unfinished.map(String::from));
+    print_verdict(judged, details, &folder, &lines, stop)
 }
 
 /// Containers may need a runner container beside them. All other runs are in this process.
@@ -222,17 +236,12 @@ fn cause_of(error: &RunError) -> String {
 }
 
 fn print_verdict(
-    (judged, details): (JudgedRun, RunDetails),
+    judged: JudgedRun,
+    details: RunDetails,
     folder: &RunFolder,
     lines: &TaskConsole,
     stop: &Stop,
 ) -> RunOutcome {
-    if judged.exit() == Exit::Pass {
-        // Raft data and raw audit files are kept as evidence of a failure. After a pass they would only use
-        // up disk space.
-        let _ = std::fs::remove_dir_all(folder.private().join("nodes"));
-        let _ = std::fs::remove_dir_all(folder.private().join("hosts"));
-    }
     // The journal may lack the reason for the stop, for example if the disk was full.
     let error = match stop.reason() {
         Some(StopReason::Trouble(reason)) => Some(reason),

@@ -13,6 +13,7 @@ mod execute_run;
 pub mod exit;
 pub mod extract_builtin;
 pub mod file_records;
+pub mod finish_folder;
 pub mod frontend;
 pub mod interrupts;
 pub mod laboratory;

@@ -5,6 +5,7 @@ use crate::client_programs::{SearchPath, find_programs};
 use crate::error::{CommandError, usage};
 use crate::execute_run::{request, run_beside_nodes};
 use crate::exit::Exit;
+use crate::finish_folder::finish_folder;
 use crate::frontend::{errln, outln};
 use crate::interrupts::Interrupts;
 use crate::load_scenarios::{LoadedScenario, load_scenarios};
@@ -110,7 +111,7 @@ fn failed_run(folder: &RunFolder) -> Result<(PastRun, BTreeSet<String>), Command
             }
             None => {
                 "it has no schedule.yaml: only runs with random faults (`random`) can be shrunk, and those \
-                 with request bodies need private/"
+                 with request bodies or applications only by the user and on the machine that ran them"
             }
         };
         return Err(usage(format!("{shown}: {reason}")));
@@ -237,22 +238,17 @@ impl Search<'_> {
         let mut request = request(self.options, self.planned, scenario, self.seed, self.target);
         request.command = format!("vaultquake run {}", shrink::SCHEDULE);
         // The phases of dozens of runs would only clutter the terminal.
-        run_beside_nodes(PendingRun {
-            request,
-            folder: &folder,
-            started_at,
-            zero,
-            progress: Arc::new(Quiet),
-            stop,
-        })?;
-        let judged = judge_and_report(&folder)?;
+        let run = PendingRun { request, folder: &folder, started_at, zero, progress: Arc::new(Quiet), stop };
+        let ended = run_beside_nodes(run).map(|()| judge_and_report(&folder));
+        finish_folder(&folder)?;
+        let judged = ended??;
         let outcome = match &judged.harness_failed {
             Some(reason) => return Err(reason.clone().into()),
             None => shrink::outcome(&judged.result, self.rows),
         };
         // Only failed runs are kept.
         if outcome == Outcome::Holds {
-            let _ = std::fs::remove_dir_all(folder.root());
+            let _ = folder.remove();
         }
         Ok(outcome)
     }

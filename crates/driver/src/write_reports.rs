@@ -9,7 +9,7 @@ use std::time::Instant;
 use vaultquake_judge::facts::Sizes;
 use vaultquake_judge::verdict::{FolderJudge, Unfinished, harness_failed};
 use vaultquake_model::record::{ReadError, RecordError, RunFolder, RunSource, SavedRun};
-use vaultquake_model::secret_scan::{RunSecrets, Search};
+use vaultquake_model::secret_scan::Search;
 use vaultquake_model::{ChartData, RunResult, Verdict};
 use vaultquake_report as report;
 use vaultquake_scenario::shrink;
@@ -176,10 +176,10 @@ pub fn recheck(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
     }
 }
 
-/// Finds the first secret in the files that were made from the run. A folder that was shared without its
-/// private part has no list of secrets to search for.
+/// Finds the first secret in the files that were made from the run. Once the folder is finished, only the
+/// process that carried out the run still knows its secrets.
 pub fn leak(folder: &RunFolder) -> io::Result<Option<String>> {
-    let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(None) };
+    let Some(secrets) = folder.secrets()? else { return Ok(None) };
     let search = Search::new(&secrets.secrets, &[])?;
     for name in RENDERED {
         let text = match std::fs::read(folder.root().join(name)) {

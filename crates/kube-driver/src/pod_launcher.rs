@@ -9,7 +9,7 @@ use super::pod_preparation::{Inputs, Preparation, bad_patch};
 use super::preflight_plan::plan;
 use super::print_role::required_api_actions;
 use std::collections::BTreeSet;
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::signal::unix::{SignalKind, signal};
 use vaultquake_cluster::machine::folder_archive::unpack;
@@ -27,7 +27,11 @@ use vaultquake_kubernetes::rbac_role::{ApiAction, RUNNER};
 use vaultquake_kubernetes::runner::{HOME, Placement, Runner, manifest};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
+use vaultquake_model::record::{RunFolder, STATE_POINTER, find_run_folders};
+use vaultquake_run::folder_secrets::remove_secrets;
 
+/// Where the runs in the pod have their state folders, below its home.
+const STATES: &str = ".local/state/vaultquake/runs";
 const NEWS_EVERY: Duration = Duration::from_secs(1);
 /// After this time without a response, somebody looks whether the pod still exists.
 const SILENT_FOR: Duration = Duration::from_secs(30);
@@ -96,11 +100,9 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
         };
         match follow(&runner, args).await {
             Ok(exit) => {
-                let packed = runner.fetch().await.map_err(setup_failed)?;
-                let earlier = results_in(&args.out);
-                unpack(&packed[..], &args.out).map_err(setup_failed)?;
-                let new = results_in(&args.out).into_iter().filter(|file| !earlier.contains(file));
-                new.filter_map(|file| serde_json::from_slice(&std::fs::read(file).ok()?).ok())
+                let runs = fetch_runs(&runner, &args.out).await.map_err(setup_failed)?;
+                runs.iter()
+                    .filter_map(|run| serde_json::from_slice(&std::fs::read(run.result_json()).ok()?).ok())
                     .for_each(|result: serde_json::Value| frontend::print_json(&result));
                 runner.remove().await.map_err(setup_failed)?;
                 Ok(exit)
@@ -116,9 +118,21 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
     })
 }
 
-fn results_in(out: &Path) -> BTreeSet<PathBuf> {
-    let runs = std::fs::read_dir(out).into_iter().flatten().flatten();
-    runs.map(|run| run.path().join("result.json")).collect()
+/// Brings the run folders out of the pod, with their state folders. Returns the new ones.
+async fn fetch_runs(runner: &Runner, out: &Path) -> Result<Vec<RunFolder>> {
+    let earlier = find_run_folders(out);
+    unpack(&runner.fetch("reports").await?[..], out)?;
+    let mut runs = find_run_folders(out);
+    runs.retain(|run| !earlier.contains(run));
+    // The snapshot from before an upgrade is there, and a rollback needs it.
+    if runs.iter().any(|run| run.private().join(STATE_POINTER).exists()) {
+        unpack(&runner.fetch(STATES).await?[..], &RunFolder::states_root())?;
+    }
+    // A run that was killed in the pod has not done this itself.
+    for run in &runs {
+        remove_secrets(run)?;
+    }
+    Ok(runs)
 }
 
 /// Faults need two consents that name the same cluster: one on the command line, one on the namespace.
@@ -178,7 +192,9 @@ async fn follow(runner: &Runner, args: &RunOptions) -> Result<Exit> {
             Ok(news) => {
                 heard = Instant::now();
                 known += news.text.len() as u64;
-                let text = String::from_utf8_lossy(&news.text).replace(&format!("{HOME}/reports"), &here);
+                let text = String::from_utf8_lossy(&news.text)
+                    .replace(&format!("{HOME}/reports"), &here)
+                    .replace(&format!("{HOME}/{STATES}"), &RunFolder::states_root().to_string_lossy());
                 match frontend::installed() {
                     _ if text.is_empty() => {}
                     Some(frontend) if frontend.output().is_json => frontend.stderr(text.trim_end()),

@@ -13,11 +13,13 @@ use vaultquake_cluster::sandbox::enter;
 use vaultquake_cluster::sandbox::leftovers::remove_copy;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
+use vaultquake_driver::finish_folder::finish_folder;
 use vaultquake_driver::shell::verbosity_flag;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_rehearsal::sandbox::{Job, STOP, Sandbox, Task};
 use vaultquake_run::runner::{Stop, StopReason};
+use vaultquake_run::watchdog::wait_for_other_cleaners;
 
 /// The exit code of the process inside when the command outside is gone.
 const ABANDONED: i32 = 129;
@@ -39,8 +41,10 @@ fn enter_and_wait(sweep: Option<&Path>) -> Result<Exit> {
     if let Some(folder) = sweep
         && status.code() == Some(ABANDONED)
     {
-        remove_copy(&RunFolder::at(folder))
-            .context("parts of the copied cluster are left; run `vaultquake clean`")?;
+        let folder = RunFolder::at(folder);
+        let _turn = wait_for_other_cleaners(&folder);
+        remove_copy(&folder).context("parts of the copied cluster are left; run `vaultquake clean`")?;
+        finish_folder(&folder)?;
         return Ok(Exit::Interrupted);
     }
     let exit = status.code().and_then(Exit::of_code);

@@ -14,6 +14,7 @@ use vaultquake_cluster::sandbox::leftovers::{expect_copy, remove_copy};
 use vaultquake_cluster::snapshot::SnapshotSeen;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
+use vaultquake_driver::finish_folder::finish_folder;
 use vaultquake_driver::frontend::{output, print_json};
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::options::{ServerChoice, SnapshotOptions};
@@ -149,7 +150,13 @@ impl CheckedSnapshot {
         let Some(_registered) = self.interrupts.register(&stop) else {
             return Ok((Exit::Interrupted, folder));
         };
-        let exit = self.do_task(&folder, run, task, &stop)?;
+        // The caller reads a blueprint from the private folder, and then removes the whole run folder.
+        let is_blueprint = matches!(task, Task::Blueprint { .. });
+        let ended = self.do_task(&folder, run, task, &stop);
+        if !(is_blueprint && matches!(ended, Ok(Exit::Pass))) {
+            finish_folder(&folder).map_err(CommandError::setup)?;
+        }
+        let exit = ended?;
         let mut results = ["copy.json", "calendar.json", RESTORE_JSON, MIGRATION_JSON].into_iter();
         let result = results.find_map(|name| std::fs::read(folder.root().join(name)).ok());
         result

@@ -7,6 +7,7 @@ use super::upgrade_setup::{Upgrade, already_runs, planned};
 use std::sync::Arc;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
+use vaultquake_driver::finish_folder::finish_folder;
 use vaultquake_driver::frontend::print_json;
 use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::load_scenarios::LoadedScenario;
@@ -60,18 +61,30 @@ fn upgrade(
     let stop = Stop::default();
     let folder = RunFolder::create(&rehearsal.out, began_at, &run.scenario.name, run.seed)?;
     let Some(_registered) = interrupts.register(&stop) else { return Ok((Exit::Interrupted, folder)) };
+    let exit = upgrade_in(&folder, (run, rehearsal), terminal, &stop, began_at);
+    finish_folder(&folder)?;
+    Ok((exit?, folder))
+}
+
+fn upgrade_in(
+    folder: &RunFolder,
+    (run, rehearsal): (&RunPlan, &Rehearsal),
+    terminal: &Arc<Console>,
+    stop: &Stop,
+    began_at: jiff::Timestamp,
+) -> Result<Exit> {
     let upgrade_to = Some(run.last_server().binary.clone());
     let request =
-        request_on(BackendChoice::Process { binary: run.from.binary.clone(), upgrade_to }, run, &folder);
+        request_on(BackendChoice::Process { binary: run.from.binary.clone(), upgrade_to }, run, folder);
     let lines = Arc::new(terminal.part(None));
-    let (upgraded, failure) = upgrade_under_load(request, &folder, lines.clone(), &stop);
+    let (upgraded, failure) = upgrade_under_load(request, folder, lines.clone(), stop);
     lines.finish();
-    if failure.is_some() && begins_again(&run.scenario, &folder) {
-        return Ok((Exit::Trouble, folder));
+    if failure.is_some() && begins_again(&run.scenario, folder) {
+        return Ok(Exit::Trouble);
     }
-    let assemble = |failure| facts::without_snapshot((run, rehearsal), &folder, upgraded, failure, began_at);
-    let (sheet, exit) = conclude((&run.scenario, rehearsal), &folder, failure, &stop, assemble)?;
-    if let Some(leak) = leak(&folder)? {
+    let assemble = |failure| facts::without_snapshot((run, rehearsal), folder, upgraded, failure, began_at);
+    let (sheet, exit) = conclude((&run.scenario, rehearsal), folder, failure, stop, assemble)?;
+    if let Some(leak) = leak(folder)? {
         bail!("this is a bug in Vaultquake: {leak}; remove that file");
     }
     print_json(&sheet);
@@ -80,5 +93,5 @@ fn upgrade(
             let _ = std::fs::remove_dir_all(folder.private().join(stores));
         }
     }
-    Ok((exit, folder))
+    Ok(exit)
 }

@@ -156,13 +156,10 @@ fn without_history(folder: &RunFolder) -> Option<SavedRun> {
 }
 
 fn kept(folder: &RunFolder) -> String {
-    let private = folder.private();
-    let run = folder.root();
     format!(
-        "{}: the stores of all nodes and a snapshot, encrypted with the keys of your cluster; `vaultquake \
-         clean {}` removes them",
-        private.display(),
-        run.display()
+        "The stores of all nodes and a snapshot, encrypted with the keys of your cluster, are in the run's state \
+         folder. `vaultquake clean {}` removes them.",
+        folder.root().display()
     )
 }
 

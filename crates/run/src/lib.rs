@@ -6,6 +6,7 @@ pub mod action;
 pub mod cleanup;
 mod client_path;
 pub mod fault;
+pub mod folder_secrets;
 mod haproxy;
 mod journalled_steps;
 mod ledger;

@@ -1,14 +1,14 @@
 //! `vaultquake clean`.
 
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use vaultquake_cluster::bootstrap::SavedState;
 use vaultquake_cluster::server::saved_stores_folder;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln};
 use vaultquake_driver::runtime::runtime;
-use vaultquake_machine_driver::cleanup::{clean_engine, clean_out, clean_run};
-use vaultquake_model::record::{RunFolder, find_run_folders};
+use vaultquake_machine_driver::cleanup::{clean_engine, clean_out, clean_run, is_run};
+use vaultquake_model::record::RunFolder;
 use vaultquake_run::cleanup::{CleanError, Cleaned, clean_cluster};
 use vaultquake_scenario::load_attach_file;
 
@@ -33,7 +33,7 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
             errln!("vaultquake: there is no folder {}", folder.display());
             return Exit::Usage;
         }
-        None if RunFolder::at(folder).private().is_dir() => {
+        None if is_run(&RunFolder::at(folder)) => {
             runtime.block_on(clean_run(&RunFolder::at(folder), progress)).map(|cleaned| vec![cleaned])
         }
         None => Ok(runtime.block_on(async {
@@ -42,13 +42,6 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
             all
         })),
     };
-    let below = if cluster.is_some() { Vec::new() } else { folders_of_runs(folder) };
-    for subfolder in below {
-        outln!(
-            "{0}: not searched, and it holds runs of its own; name this folder to clean them",
-            subfolder.display()
-        );
-    }
     match cleaned {
         Ok(done) => report(&done, if cluster.is_some() { "the cluster" } else { "the container engine" }),
         Err(error @ (CleanError::NotARun(_) | CleanError::Refused(_))) => {
@@ -60,16 +53,6 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
             Exit::Trouble
         }
     }
-}
-
-/// The folders directly below this one that hold run folders, as that of a suite does.
-fn folders_of_runs(folder: &Path) -> Vec<PathBuf> {
-    let below = std::fs::read_dir(folder).into_iter().flatten().flatten().map(|entry| entry.path());
-    let holds_runs =
-        |subfolder: &PathBuf| find_run_folders(subfolder).iter().any(|run| run.run_json().is_file());
-    let mut found: Vec<_> = below.filter(holds_runs).collect();
-    found.sort();
-    found
 }
 
 pub fn clean_stores() -> Exit {
@@ -104,18 +87,4 @@ fn report(cleaned: &[Cleaned], elsewhere: &str) -> Exit {
         one.trouble.iter().for_each(|text| errln!("{location}: {text}"));
     }
     if cleaned.iter().all(|one| one.trouble.is_empty()) { Exit::Pass } else { Exit::Trouble }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn runs_one_folder_further_down_are_named() {
-        let out = tempfile::tempdir().unwrap();
-        for run in ["first", "nightly/second"] {
-            RunFolder::make(out.path().join(run)).unwrap().write_whole("run.json", b"{}").unwrap();
-        }
-        assert_eq!(folders_of_runs(out.path()), [out.path().join("nightly")]);
-    }
 }

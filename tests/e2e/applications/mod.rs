@@ -155,12 +155,11 @@ expect: [server-sound]
     );
     assert!(result.load.iter().all(|row| row.ok == row.sent), "{:?}", result.load);
     assert!(!events(&run.folder).iter().any(|event| matches!(event, Event::HarnessError { .. })));
-    let search =
-        |options: &[&str]| Command::new("grep").arg("-rqF").args(options).arg(run.folder.root()).status();
+    let search = |secret: &str| Command::new("grep").args(["-rqF", secret]).arg(run.folder.root()).status();
     for secret in
         fs::read_to_string(run.folder.root().join("../../ready"))?.split_whitespace().chain([SECRET])
     {
-        assert_eq!(search(&["--exclude-dir=private", secret])?.code(), Some(1));
+        assert_eq!(search(secret)?.code(), Some(1));
     }
     Ok(())
 }

@@ -28,7 +28,9 @@ fn nothing_destructive(testbed: &Testbed, file: &AttachFile, word: &str) -> Resu
         let sealed = cluster.before_seal(&node).await.is_ok();
         check(!sealed, || "a seal was allowed".into())
     })?;
-    check(!folder.private().join("hooks").exists(), || "a hook was run".into())?;
+    check(!folder.private().join(vaultquake_cluster::backend::attach::HOOK_LOGS).exists(), || {
+        "a hook was run".into()
+    })?;
     match runtime().block_on(clean_cluster(file)) {
         Err(CleanError::Refused(reason)) => check(reason.contains(word), || reason.clone()),
         other => Err(format!("the cluster was cleaned: {other:?}").into()),

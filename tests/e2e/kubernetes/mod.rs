@@ -13,6 +13,7 @@ mod no_harm;
 
 use crate::group::Group;
 use crate::harness::{RUN_WITHIN, Running, fast, find_runs, place, result, signal, wait_for};
+use crate::leaks::{Ending, Marked};
 use fixture::{Layout, Testbed};
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -38,6 +39,7 @@ pub fn run_all(group: &mut Group) {
             "a_full_quota_is_left_to_the_servers_and_is_no_pass",
             applications::a_full_quota_is_left_to_the_servers,
         ),
+        ("no_token_or_key_is_left_after_a_failure_or_a_signal", no_credentials_are_left),
         ("a_killed_harness_leaves_nothing", killed_harness),
         ("a_killed_runner_pod_leaves_nothing", killed_runner),
         ("a_lost_further_runner_pod_is_no_failure_of_the_servers", lost_further_runner),
@@ -100,9 +102,10 @@ fn the_mended_chart_is_checked(testbed: &mut Testbed) {
 fn leader_kill(testbed: &mut Testbed) {
     testbed.install(Layout::Chart);
     let before = testbed.before();
-    let directory = place("leader-kill");
-    let ended = run(testbed, &directory, "{ at: 0s, kill: leader, heal_after: 5s }").end(RUN_WITHIN);
-    ended.expect_code(0);
+    let marked = with_credentials(testbed, Ending::Pass);
+    let directory = marked.directory.clone();
+    let scenario = scenario(&directory, "{ at: 0s, kill: leader, heal_after: 5s }");
+    let ended = marked.run(&mut testbed.run(&scenario, &directory.join("out")), |_| false);
     let folder = find_runs(&directory).pop().expect("a run folder");
     assert_eq!(result(&folder).verdict, Verdict::Pass, "{}", ended.all());
     assert!(folder.root().join("report.html").exists(), "{}", ended.all());
@@ -114,6 +117,31 @@ fn leader_kill(testbed: &mut Testbed) {
     assert!(reads(Some(2)).any(|op| !op.is_ok()), "the second pod saw the kill too");
     assert!(reads(Some(2)).rev().take(9).all(|op| op.is_ok()), "and all servers again after it");
     testbed.wait_until_as(&before);
+}
+
+fn with_credentials(testbed: &Testbed, ending: Ending) -> Marked {
+    let mut marked = Marked::new("marked", ending);
+    marked.credentials_in(&testbed.file("token"));
+    marked.credentials_in(&testbed.file("init.txt"));
+    marked
+}
+
+/// The leader kill covers a pass. No failover is as quick as the target here.
+fn no_credentials_are_left(testbed: &mut Testbed) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    for ending in [Ending::Failure, Ending::Interrupt, Ending::Kill] {
+        let marked = with_credentials(testbed, ending);
+        let scenario = scenario(&marked.directory, "{ at: 0s, kill: leader, heal_after: 20s }");
+        let text = fs::read_to_string(&scenario).unwrap().replace("[no-lost-writes]", "[failover.mttr]");
+        marked.write(
+            "scenario.yaml",
+            &format!("{text}objectives: [{{ id: failover.mttr, target: < 50 ms }}]\n"),
+        );
+        let mut command = testbed.run(&scenario, &marked.out());
+        marked.run(&mut command, |marked| marked.has_written(" f1: "));
+        testbed.wait_until_as(&before);
+    }
 }
 
 fn killed_harness(testbed: &mut Testbed) {

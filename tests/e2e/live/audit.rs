@@ -36,7 +36,7 @@ pub fn values_written_down_as_they_are() {
     let mut command = vaultquake();
     command.arg("run").arg(file).arg("--out").arg(directory.join("out"));
     command.arg("--server").arg(format!("openbao={}", wrapper.display()));
-    let Finished { folder, ended } = finish(Running::start(&directory, &mut command));
+    let Finished { folder, ended, .. } = finish(Running::start(&directory, &mut command));
     ended.expect_code(1);
     let row = row(&folder, "no-plaintext");
     assert_eq!(row.verdict, Verdict::Fail);
@@ -53,7 +53,7 @@ pub fn entries_that_were_taken_away() {
     });
     let file = folder.private().join("nodes/n1/audit/audit.log");
     OpenOptions::new().write(true).truncate(true).open(&file).unwrap();
-    let Finished { folder, ended } = finish(run);
+    let Finished { folder, ended, .. } = finish(run);
     ended.expect_code(1);
     let row = row(&folder, "audit-complete");
     assert_eq!(row.verdict, Verdict::Fail);

@@ -18,7 +18,7 @@ mod members;
 mod messages;
 mod own_data;
 mod power;
-mod restore_drill;
+pub mod restore_drill;
 mod reused;
 mod rolling_upgrade;
 #[path = "../../../examples/run-scenario.rs"]

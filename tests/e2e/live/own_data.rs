@@ -56,7 +56,7 @@ pub fn a_filled_store_is_counted_used_again_and_removed() {
         let directory = place(name);
         let mut command =
             run_of(&directory, &format!("{FAST_STEADY}fill: {{ secrets: 1100, leases: 300 }}\n"));
-        let Finished { ended, folder } =
+        let Finished { ended, folder, .. } =
             finish(Running::start(&directory, command.env("VAULTQUAKE_CACHE", &cache)));
         ended.expect_code(0);
         let steps = events(&folder).into_iter().filter_map(|event| match event {

@@ -82,8 +82,7 @@ fn drill(directory: &Path, out: &str, exit_code: i32) -> RestoreReport {
     command.args(["--from", TO, "--config", "server.hcl", "--rto", "15m", "--rpo", "6h", "--out", out]);
     let ended = Running::start(directory, &mut command).end(2 * RUN_WITHIN);
     ended.expect_code(exit_code);
-    let mut files = walk(&directory.join(out));
-    files.retain(|file| !file.parent().unwrap().ends_with("private"));
+    let files = walk(&directory.join(out));
     for text in files.iter().map(|file| fs::read_to_string(file).unwrap()).chain([ended.all()]) {
         assert!(!text.contains(SECRET_NAME), "the name of a secret was written");
     }

@@ -1,37 +1,23 @@
-//! No file that may be shared contains a secret of the run, in any common encoding.
+//! No file of a finished run folder contains a secret of the run, in any common encoding.
 
 use super::runs;
 use crate::harness::{Finished, Running, fast, finish, place, vaultquake};
+use crate::leaks::files_below;
 use base64::Engine;
 use base64::alphabet::URL_SAFE;
 use base64::engine::general_purpose::{GeneralPurpose, NO_PAD, STANDARD as PADDED};
 use std::fs;
-use std::os::unix::fs::PermissionsExt;
-use std::path::{Path, PathBuf};
-use vaultquake_model::record::{PRIVATE_DIR, RunFolder};
-use vaultquake_model::secret_scan::{RunSecrets, Search, Secret};
+use std::path::Path;
+use vaultquake_model::record::PRIVATE_DIR;
+use vaultquake_model::secret_scan::{Search, Secret};
 
-fn secrets(folder: &RunFolder) -> Vec<Secret> {
-    let found =
-        RunSecrets::read(&folder.private()).expect("secrets.json").expect("a run with secrets").secrets;
-    assert!(found.len() >= 8);
-    found
+fn secrets(run: &Finished) -> &[Secret] {
+    assert!(run.secrets.len() >= 8);
+    &run.secrets
 }
 
-fn search(folder: &RunFolder) -> Search {
-    Search::new(&secrets(folder), &[]).unwrap()
-}
-
-fn files_below(folder: &Path) -> Vec<PathBuf> {
-    let mut found = Vec::new();
-    for entry in fs::read_dir(folder).unwrap().flatten() {
-        if entry.file_type().unwrap().is_dir() {
-            found.extend(files_below(&entry.path()))
-        } else {
-            found.push(entry.path())
-        }
-    }
-    found
+fn search(run: &Finished) -> Search {
+    Search::new(secrets(run), &[]).unwrap()
 }
 
 /// The secrets in the text and their encodings, without the values, so that the output of the test stays
@@ -40,14 +26,11 @@ fn leaks_in(text: &[u8], search: &Search) -> Vec<String> {
     search.text(text).into_iter().map(|hit| format!("{}, {}", hit.secret, hit.form)).collect()
 }
 
-/// Every secret in the content or the name of a file outside the private folder.
+/// Every secret in the content or the name of a file.
 fn leaks_below(root: &Path, search: &Search) -> Vec<String> {
     let mut leaks = Vec::new();
     for path in files_below(root) {
         let name = path.strip_prefix(root).unwrap();
-        if name.starts_with(PRIVATE_DIR) {
-            continue;
-        }
         let bytes = fs::read(&path).unwrap();
         for text in [&bytes[..], name.to_string_lossy().as_bytes()] {
             let found = leaks_in(text, search).into_iter();
@@ -58,7 +41,7 @@ fn leaks_below(root: &Path, search: &Search) -> Vec<String> {
 }
 
 fn check(run: &Finished) {
-    let search = search(&run.folder);
+    let search = search(run);
     let root = run.folder.root();
     for name in ["run.json", "journal.jsonl", "history.jsonl", "result.json", "report.html", "logs/n1.log"] {
         assert!(root.join(name).is_file(), "{name} is missing: {}", run.ended.all());
@@ -66,16 +49,9 @@ fn check(run: &Finished) {
     assert_eq!(leaks_below(root, &search), [""; 0]);
     assert_eq!(leaks_in(run.ended.stdout.as_bytes(), &search), [""; 0]);
     assert_eq!(leaks_in(run.ended.stderr.as_bytes(), &search), [""; 0]);
-
-    let mode = |path: &Path| fs::metadata(path).unwrap().permissions().mode() & 0o777;
-    assert_eq!(mode(&run.folder.private()), 0o700);
-    assert_eq!(mode(&run.folder.private().join("secrets.json")), 0o600);
-    for path in files_below(&run.folder.private()) {
-        let text = fs::read(&path).unwrap();
-        let found = leaks_in(&text, &search);
-        if !found.is_empty() || path.extension().is_some_and(|extension| extension == "key") {
-            assert_eq!(mode(&path), 0o600, "{} holds {found:?}", path.display());
-        }
+    for path in files_below(root) {
+        let has_key = String::from_utf8_lossy(&fs::read(&path).unwrap()).contains("PRIVATE KEY-----\nM");
+        assert!(!has_key, "{} has a private key", path.display());
     }
 }
 
@@ -108,11 +84,11 @@ pub fn planted_ones_are_found() {
         }
     }
     let mut planted = Vec::new();
-    for Secret { name: of, bytes: secret } in secrets(&run.folder) {
+    for Secret { name: of, bytes: secret } in secrets(run) {
         let mut inside = b"before ".to_vec();
-        inside.extend_from_slice(&secret);
+        inside.extend_from_slice(secret);
         inside.extend_from_slice(b" after");
-        let text = String::from_utf8_lossy(&secret).into_owned();
+        let text = String::from_utf8_lossy(secret).into_owned();
         let spelled = [
             PADDED.encode(&inside),
             GeneralPurpose::new(&URL_SAFE, NO_PAD).encode(&inside[1..]),
@@ -128,7 +104,7 @@ pub fn planted_ones_are_found() {
             planted.push((name, of.clone()));
         }
     }
-    let leaks = leaks_below(&copy, &search(&run.folder));
+    let leaks = leaks_below(&copy, &search(run));
     for (name, of) in &planted {
         assert!(
             leaks.iter().any(|leak| leak.starts_with(&format!("{name}: {of}, "))),

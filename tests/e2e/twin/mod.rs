@@ -94,7 +94,7 @@ fn runs_everything() -> Result<(), Failed> {
     let (original, _runtime) = team.add_snapshot(false);
     let before = connections(&original);
     let of_snapshot = "{ read: auth/userpass/users/ann, status: 200, as: operator }";
-    let Finished { ended, folder } = finish(run(&team, "kill: leader, heal_after: 6s", of_snapshot));
+    let Finished { ended, folder, .. } = finish(run(&team, "kill: leader, heal_after: 6s", of_snapshot));
     ended.expect_code(0);
     let judged = result(&folder);
     assert_yours(judged.twin, &["on hosts", "haproxy.cfg", "prod.snap"]);
@@ -110,7 +110,7 @@ fn runs_everything() -> Result<(), Failed> {
 fn non_voters() -> Result<(), Failed> {
     let team = Team::new("non-voters", "raft", "static");
     team.state("nodes: 4\nnon_voters: 1\n");
-    let Finished { ended, folder } = finish(run(&team, "restart: each", "recovery.redundancy"));
+    let Finished { ended, folder, .. } = finish(run(&team, "restart: each", "recovery.redundancy"));
     ended.expect_code(0);
     assert_yours(result(&folder).twin, &["3 voters and 1 non-voter", "on hosts"]);
     Ok(())
@@ -118,7 +118,8 @@ fn non_voters() -> Result<(), Failed> {
 
 fn auto_unseal() -> Result<(), Failed> {
     let team = Team::new("auto-unseal", "raft", "awskms");
-    let Finished { ended, folder } = finish(run(&team, "seal: follower, heal_after: 2s", "snapshot-equal"));
+    let Finished { ended, folder, .. } =
+        finish(run(&team, "seal: follower, heal_after: 2s", "snapshot-equal"));
     ended.expect_code(0);
     let judged = result(&folder);
     assert!(judged.faults[0].heal_evidence.contains("it unsealed itself"), "{:?}", judged.faults);
@@ -171,7 +172,7 @@ fn slow_balancer() -> Result<(), Failed> {
     let team = Team::new("slow-balancer", "raft", "shamir");
     team.add_haproxy("inter 1s fall 1 rise 12");
     team.state("failover: 9s\n");
-    let Finished { ended, folder } = finish(run(&team, "kill: leader, heal_after: 20s", "failover.mttr"));
+    let Finished { ended, folder, .. } = finish(run(&team, "kill: leader, heal_after: 20s", "failover.mttr"));
     ended.expect_code(1);
     let judged = result(&folder);
     let row = judged.objectives.iter().find(|row| row.id == "failover.rto.service:balancer").unwrap();
@@ -182,7 +183,7 @@ fn slow_balancer() -> Result<(), Failed> {
 fn dead_voter() -> Result<(), Failed> {
     let team = Team::new("dead-voter", "raft", "shamir");
     team.add_record(Some("kv1"), 0);
-    let Finished { ended, folder } = finish(run(&team, "kill: leader, heal_after: 8s", "failover.mttr"));
+    let Finished { ended, folder, .. } = finish(run(&team, "kill: leader, heal_after: 8s", "failover.mttr"));
     ended.expect_code(1);
     let judged = result(&folder);
     assert!(judged.reasons.concat().contains("is dead and still a voter"), "{:?}", judged.reasons);

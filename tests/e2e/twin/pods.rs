@@ -54,7 +54,7 @@ fn before_the_heal(
              recovery: {{ hold: 2s }}\nexpect: [no-lost-writes]\n"
         ),
     );
-    let Finished { ended, folder } = finish(team.start(&["run", "scenario.yaml"]));
+    let Finished { ended, folder, .. } = finish(team.start(&["run", "scenario.yaml"]));
     ended.expect_code(0);
 
     let fault = result(&folder).faults.remove(0);

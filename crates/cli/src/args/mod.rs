@@ -82,9 +82,9 @@ pub enum Command {
     },
     /// Create a Compose file from a blueprint
     Compose(ComposeArgs),
-    /// Remove what killed runs left behind
+    /// Remove what killed runs left behind, and any secret in a run folder
     Clean {
-        /// A run folder, or a folder of run folders
+        /// A run folder, or a folder with run folders below it
         #[arg(value_parser = path_parser(), default_value = "reports")]
         folder: PathBuf,
         /// Remove everything that Vaultquake ever created in the cluster of this attach file instead, even

@@ -12,8 +12,11 @@ use vaultquake_driver::exit::Exit;
 use vaultquake_driver::{remote_runner, shrink, tools, unfinished_run, write_reports};
 use vaultquake_run::watchdog;
 
-/// Does what the commands that start servers need first.
-pub(crate) fn prepare_machine(command: &Command) {
+/// Does what the commands that start servers need first. `name` is that of the subcommand.
+pub(crate) fn prepare_machine(name: &str, command: &Command) {
+    let scenarios = if let Command::Run(options) = command { &options.paths[..] } else { &[] };
+    let scenarios: String = scenarios.iter().map(|path| format!(" {}", path.display())).collect();
+    machine::describe_this_process(format!("vaultquake {name}{scenarios}"));
     if let Command::Assess(_)
     | Command::Run(_)
     | Command::Shrink(_)

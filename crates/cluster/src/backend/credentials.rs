@@ -1,5 +1,5 @@
-//! The unseal keys and tokens of a cluster. They are kept in memory and in the run folder's private part, and
-//! nowhere else. The type has no `Debug`, so that they cannot be printed by accident.
+//! The unseal keys and tokens of a cluster. Those of the user are kept only in memory.
+//! The type has no `Debug`, so that they cannot be printed by accident.
 
 use serde::{Deserialize, Serialize};
 

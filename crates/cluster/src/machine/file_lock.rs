@@ -10,11 +10,14 @@ use std::fs::{self, File};
 use std::io::{self, Read};
 use std::os::unix::fs::{FileExt, MetadataExt};
 use std::path::{Path, PathBuf};
+use std::sync::OnceLock;
 use std::time::{Duration, Instant};
 
 const POLL_EVERY: Duration = Duration::from_millis(50);
 const SAY_EVERY: Duration = Duration::from_secs(5);
 const HOLDER_LEN_MAX: usize = 200;
+
+static WORK: OnceLock<String> = OnceLock::new();
 
 #[derive(Debug, thiserror::Error)]
 pub enum LockError {
@@ -154,11 +157,16 @@ fn is_still_at(file: &File, path: &Path) -> bool {
     }
 }
 
-/// Writes our name into the file. If that fails, the lock is still valid. The command line is no secret:
-/// every user of the machine can see it in the process table.
+/// Says what this process does, such as `run leader-kill`. Other commands print it while they wait, and it
+/// then stays in their logs, so it must contain no option of the command line.
+pub fn describe_this_process(work: String) {
+    let _ = WORK.set(work);
+}
+
+/// Writes our name into the file. If that fails, the lock is still valid.
 fn write_holder(file: &File) {
-    let command: Vec<_> = std::env::args_os().map(|word| word.to_string_lossy().into_owned()).collect();
-    let text = printable(&format!("pid {} ({})", std::process::id(), command.join(" ")));
+    let work = WORK.get().map(|work| format!(" ({work})")).unwrap_or_default();
+    let text = printable(&format!("pid {}{work}", std::process::id()));
     if file.set_len(0).is_ok() {
         let _ = file.write_all_at(text.as_bytes(), 0);
     }

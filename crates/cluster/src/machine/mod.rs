@@ -52,7 +52,7 @@ pub use child::{ChildProcess, describe, poll_for, poll_until};
 pub use copy_folder::copy_below;
 pub use current_exe::{OWN_PROGRAM, own_program};
 pub use disk_throttle::DiskThrottle;
-pub use file_lock::{FileLock, LockError};
+pub use file_lock::{FileLock, LockError, describe_this_process};
 pub use folder_view::FolderView;
 pub use frozen_disk::FrozenDisk;
 pub use loop_disk::lacks_loop_disks;

@@ -3,7 +3,7 @@
 //! The list is written before anything of it exists. So it is also removed after a rehearsal that was killed,
 //! by `vaultquake clean`.
 
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::{fs, io};
 use vaultquake_model::record::{RecordError, RunFolder};
 
@@ -28,12 +28,16 @@ pub fn expect_copy(folder: &RunFolder) -> Result<(), RecordError> {
     folder.write_secret(MARK, notice.as_bytes()).map(drop)
 }
 
+/// Whether the folder holds parts of a copied cluster.
+pub fn has_copy(folder: &RunFolder) -> bool {
+    fs::symlink_metadata(folder.private().join(MARK)).is_ok_and(|about| about.is_file())
+}
+
 /// Removes everything of a copied cluster, and then the list. Returns what was there. Does nothing in other
 /// run folders.
 pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
     let private = folder.private();
-    let mark = private.join(MARK);
-    if !is_plain(&mark) {
+    if !has_copy(folder) {
         return Ok(Vec::new());
     }
     let mut removed = Vec::new();
@@ -59,12 +63,8 @@ pub fn remove_copy(folder: &RunFolder) -> io::Result<Vec<PathBuf>> {
     if let Some(error) = first_error {
         return Err(error);
     }
-    fs::remove_file(mark)?;
+    fs::remove_file(private.join(MARK))?;
     Ok(removed)
-}
-
-fn is_plain(path: &Path) -> bool {
-    fs::symlink_metadata(path).is_ok_and(|about| about.is_file())
 }
 
 #[cfg(test)]
@@ -85,9 +85,10 @@ mod tests {
         assert!(remove_copy(&folder).unwrap().is_empty() && folder.private().join("nodes").exists());
         expect_copy(&folder).unwrap();
         assert_eq!(remove_copy(&folder).unwrap().len(), 3);
-        let left: Vec<_> =
+        let mut left: Vec<_> =
             fs::read_dir(folder.private()).unwrap().map(|entry| entry.unwrap().file_name()).collect();
-        assert_eq!(left, ["secrets.json"]);
+        left.sort();
+        assert_eq!(left, [".gitignore", "secrets.json"]);
         assert!(remove_copy(&folder).unwrap().is_empty());
     }
 }

@@ -382,8 +382,8 @@ impl Runner {
     }
 
     /// The run folders, packed.
-    pub async fn fetch(&self) -> Result<Vec<u8>, KubeError> {
-        let script = format!("{HOME}/vaultquake kube-pack {HOME}/reports");
+    pub async fn fetch(&self, folder: &str) -> Result<Vec<u8>, KubeError> {
+        let script = format!("{HOME}/vaultquake kube-pack {HOME}/{folder}");
         tokio::select! {
             ran = self.shell(&script, None, COPIED_WITHIN) => ran.map(|ran| ran.stdout),
             never = self.stay() => never,

@@ -5,6 +5,6 @@ mod docker_leftovers;
 mod run_folders;
 
 pub use docker_leftovers::clean_engine;
-pub use run_folders::{clean_out, clean_run};
+pub use run_folders::{clean_out, clean_run, is_run};
 
 use vaultquake_run::cleanup::{CleanError, Cleaned};

@@ -9,15 +9,11 @@ use std::io;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::FileLock;
-use vaultquake_model::record::put_whole;
+use vaultquake_model::record::{put_whole, state_home};
 
 /// `$XDG_STATE_HOME` or `~/.local/state`, followed by `vaultquake/up`.
 pub fn state_root() -> PathBuf {
-    let absolute = |name| std::env::var_os(name).map(PathBuf::from).filter(|path| path.is_absolute());
-    let state = absolute("XDG_STATE_HOME")
-        .or_else(|| absolute("HOME").map(|home| home.join(".local/state")))
-        .unwrap_or_else(std::env::temp_dir);
-    state.join("vaultquake/up")
+    state_home().join("up")
 }
 
 /// The folder for this name. It need not exist.

@@ -18,6 +18,7 @@ mod read_problem;
 mod read_run;
 mod run_folder;
 mod scratch;
+mod state_folder;
 
 pub use compression::{FrameEncoder, open_text};
 pub use fsync_log::DurableLines;
@@ -27,5 +28,8 @@ pub use jsonl_writer::{HistoryWriter, Journal, RecordError};
 pub use previous_runs::{SUITE_JSON, find_past_runs, read_suite};
 pub use read_problem::ReadProblem;
 pub use read_run::{ReadError, RunSource, SavedRun, read_run};
-pub use run_folder::{BLUEPRINT, PRIVATE_DIR, RunFolder, find_run_folders, put_whole};
+pub use run_folder::{
+    BLUEPRINT, KNOWN_FINDINGS, PRIVATE_DIR, RunFolder, SCENARIO_SOURCE, find_run_folders, put_whole,
+};
 pub use scratch::Scratch;
+pub use state_folder::{STATE_POINTER, state_home};

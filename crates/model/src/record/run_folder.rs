@@ -1,21 +1,45 @@
 //! The files of a run folder.
 
 use super::RecordError;
-use std::fs;
+use crate::secret_scan::{Mask, RunSecrets};
 use std::io::{self, Write};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex};
+use std::{fmt, fs};
 
-/// The folder for everything that may contain a secret; mode 0700.
+/// The working folder of a run, mode 0700. It may contain secrets until they are removed at the run's end.
 pub const PRIVATE_DIR: &str = "private";
 /// The file extension of snapshots in the private folder.
 const SNAPSHOT: &str = "snap";
 /// A copy of the blueprint's file, unless the blueprint is a built-in one.
 pub const BLUEPRINT: &str = "blueprint.yaml";
+/// The known findings of a run that has a schedule.
+pub const KNOWN_FINDINGS: &str = "known-findings.yaml";
+/// The private copy of the scenario's file, from which the schedule is derived when the run ends.
+pub const SCENARIO_SOURCE: &str = "scenario.yaml";
 
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// Clones share the secrets that this process knows of the run.
+#[derive(Clone)]
 pub struct RunFolder {
     root: PathBuf,
+    mask: Mask,
+    /// The cluster's tokens and keys, in the format of `secrets.json`.
+    keys: Arc<Mutex<Option<String>>>,
+}
+
+impl PartialEq for RunFolder {
+    fn eq(&self, other: &Self) -> bool {
+        self.root == other.root
+    }
+}
+
+impl Eq for RunFolder {}
+
+impl fmt::Debug for RunFolder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_tuple("RunFolder").field(&self.root).finish()
+    }
 }
 
 impl RunFolder {
@@ -38,15 +62,35 @@ impl RunFolder {
 
     /// Creates a run folder at `root`. What exists there already stays.
     pub fn make(root: impl Into<PathBuf>) -> Result<Self, RecordError> {
-        let folder = Self { root: root.into() };
+        let folder = Self::at(root);
         let made = fs::create_dir_all(folder.logs())
-            .and_then(|()| fs::DirBuilder::new().recursive(true).mode(0o700).create(folder.private()));
+            .and_then(|()| create_private_folder(&folder.private()))
+            // Git must not take the working files of a run that is active, or was killed.
+            .and_then(|()| ignore_in_git(&folder.private()));
         made.map_err(|source| RecordError { path: folder.root.clone(), source })?;
         Ok(folder)
     }
 
     pub fn at(root: impl Into<PathBuf>) -> Self {
-        Self { root: root.into() }
+        Self { root: root.into(), mask: Mask::default(), keys: Arc::default() }
+    }
+
+    /// The secrets that are masked in the saved output of the run's programs.
+    pub fn mask(&self) -> &Mask {
+        &self.mask
+    }
+
+    /// Keeps the cluster's tokens and keys in memory, for the search for secrets.
+    pub fn remember_keys(&self, json: String) {
+        *self.keys.lock().unwrap() = Some(json);
+    }
+
+    /// The tokens and keys that this process remembers, or else those in the private folder.
+    pub fn secrets(&self) -> io::Result<Option<RunSecrets>> {
+        match &*self.keys.lock().unwrap() {
+            Some(json) => RunSecrets::parse(json.as_bytes()).map(Some),
+            None => RunSecrets::read(&self.private()),
+        }
     }
 
     pub fn root(&self) -> &Path {
@@ -134,6 +178,15 @@ impl RunFolder {
         let written = put_whole(path, content, mode);
         written.map(|()| path.to_owned()).map_err(|source| RecordError { path: path.to_owned(), source })
     }
+}
+
+/// Creates a folder that only its owner can enter, with its missing parents.
+pub(super) fn create_private_folder(path: &Path) -> io::Result<()> {
+    fs::DirBuilder::new().recursive(true).mode(0o700).create(path)
+}
+
+pub(super) fn ignore_in_git(folder: &Path) -> io::Result<()> {
+    fs::write(folder.join(".gitignore"), "*\n")
 }
 
 /// Writes a file completely or not at all. It is written next to its final place and then moved, so nobody

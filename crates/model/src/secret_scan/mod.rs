@@ -6,12 +6,17 @@
 //!
 //! The same pass looks for control words: text that is not secret and must be in the file. A search that does
 //! not find them proves nothing. It also counts whatever has the form of a token.
+//!
+//! [`Mask`] replaces secrets instead of reporting them.
 
 mod encodings;
+mod mask;
 mod search;
+mod secret_forms;
 mod secrets;
 mod token_form;
 
 pub use encodings::{Encoding, spellings};
+pub use mask::Mask;
 pub use search::{Found, Hit, Search};
 pub use secrets::{RunSecrets, Secret};

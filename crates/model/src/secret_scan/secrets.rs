@@ -1,4 +1,4 @@
-//! The secrets of a run, read from its private folder.
+//! The tokens and keys of a run's cluster, which no file that the run keeps may contain.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -50,17 +50,21 @@ struct Tenant {
 const LENGTH_MIN: usize = 8;
 
 impl RunSecrets {
-    /// Reads the secrets from the run's private folder; `None` while there are none.
+    /// Reads the secrets from the run's private folder. They are there only while a cluster runs that
+    /// Vaultquake has initialised itself.
     pub fn read(private: &Path) -> io::Result<Option<Self>> {
-        let text = match std::fs::read(private.join("secrets.json")) {
-            Ok(text) => text,
-            Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(None),
-            Err(error) => return Err(error),
-        };
+        match std::fs::read(private.join("secrets.json")) {
+            Ok(json) => Self::parse(&json).map(Some),
+            Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
+            Err(error) => Err(error),
+        }
+    }
+
+    pub(crate) fn parse(json: &[u8]) -> io::Result<Self> {
         // The parser's own message may quote the file.
-        let file: File = serde_json::from_slice(&text)
+        let file = serde_json::from_slice(json)
             .map_err(|_| io::Error::new(io::ErrorKind::InvalidData, "secrets.json cannot be read"))?;
-        Ok(Some(Self::from_file(file)))
+        Ok(Self::from_file(file))
     }
 
     fn from_file(file: File) -> Self {

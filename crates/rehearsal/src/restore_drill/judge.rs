@@ -206,7 +206,7 @@ fn entries_readable(report: &RestoreReport, plan: &RestoreDrill) -> RestoreCheck
         let more = if problems.len() > NAMED_MAX { ", and more" } else { "" };
         named.collect::<Vec<_>>().join(", ") + more
     };
-    let keys = format!("The run folder lists them in private/{UNREAD_KEYS}.");
+    let keys = format!("They are listed in {UNREAD_KEYS} in the run's state folder.");
     let undecided = format!("{} of {all} could not be checked", thousands(report.undecided));
     let (verdict, text) = if report.unreadable > 0 {
         let count = thousands(report.unreadable);

@@ -65,7 +65,11 @@ impl Setback {
         let line = line.unwrap_or("it gave no reason");
         // A key can name a secret.
         let words = line.split(' ').take_while(|word| !word.contains('/')).collect::<Vec<_>>().join(" ");
-        let reason = if words == line { words } else { format!("{words} … (see private/migration.log)") };
+        let reason = if words == line {
+            words
+        } else {
+            format!("{words} … (see migration.log in the run's state folder)")
+        };
         // The old storage and the clock are those of this machine.
         let may_be_ours =
             ["timeout", "timed out", "deadline", "connection"].iter().any(|word| line.contains(word));

@@ -22,7 +22,7 @@ pub struct Cleaned {
 
 #[derive(Debug, thiserror::Error)]
 pub enum CleanError {
-    #[error("{} is not a run folder: it has no private/lock", .0.display())]
+    #[error("{} is not a run folder: it lacks private/lock or journal.jsonl", .0.display())]
     NotARun(PathBuf),
     /// Nothing was done on the cluster.
     #[error("{0}")]

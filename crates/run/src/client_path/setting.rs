@@ -17,6 +17,7 @@ use vaultquake_input::client_path::{CA_FILE, CERTIFICATE_FILE};
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::{Journal, RecordError, put_whole};
+use vaultquake_model::secret_scan::Mask;
 use vaultquake_model::{AttachFile, NodeId, Scenario};
 
 pub struct ClientEnvironment<'a> {
@@ -40,6 +41,8 @@ pub struct ClientEnvironment<'a> {
     pub prefix: &'a str,
     /// The run's private folder, as an absolute path.
     pub private: &'a Path,
+    /// Collects the secrets that programs get, to mask them in their logs.
+    pub mask: &'a Mask,
     pub journal: &'a Journal,
     pub progress: &'a dyn Progress,
 }

@@ -13,6 +13,8 @@ const HELD_FOR_MAX: Duration = Duration::from_secs(2);
 /// A token or the id of a lease may follow the next part of these paths.
 const BEFORE_CREDENTIALS: [&str; 4] = ["auth/token/", "sys/leases/", "sys/renew", "sys/revoke"];
 const REJECTED_MAX: usize = 20;
+/// These fields of requests and responses are no secrets. Masking them would only make a log hard to read.
+const PUBLIC_FIELDS: [&str; 7] = ["metadata", "keys", "role", "name", "ttl", "ciphertext", "serial_number"];
 
 /// One request. Dropping it records the request, also without a response.
 pub struct Exchange<'l> {
@@ -41,11 +43,9 @@ impl Ledger {
         }
         let is_about_credential = BEFORE_CREDENTIALS.iter().any(|start| path.starts_with(start));
         let action = if is_about_credential { path.rsplit('/').next() } else { None };
-        let body: Value = if is_about_credential || request.is_login() {
-            serde_json::from_slice(body).unwrap_or_default()
-        } else {
-            Value::Null
-        };
+        let sent: Value = serde_json::from_slice(body).unwrap_or_default();
+        self.mask_fields(&request, &sent);
+        let body = if is_about_credential || request.is_login() { sent } else { Value::Null };
         let in_path = percent_encoding::percent_decode_str(in_path).decode_utf8_lossy();
         let named = body["lease_id"].as_str().or(body["token"].as_str()).unwrap_or(&in_path);
         let subject = state.numbers.get(if path.ends_with("-self") { token } else { named }).copied();
@@ -56,6 +56,20 @@ impl Ledger {
         let revokes = does("revoke");
         let sent_ms = self.journal.now_ms();
         Exchange { ledger: self, request, body, identity: ClientIdentity::None, revokes, sent_ms }
+    }
+
+    /// Notes the values of a request or a response as secrets. The paths that manage tokens, leases and mounts
+    /// carry no secret but tokens, which are masked by their form.
+    fn mask_fields(&self, request: &RecordedRequest, fields: &Value) {
+        let is_management = request.path.starts_with("sys/") || request.path.starts_with("auth/token/");
+        if is_management && !request.path.starts_with("sys/wrapping/") {
+            return;
+        }
+        for (name, value) in fields.as_object().into_iter().flatten() {
+            if !PUBLIC_FIELDS.contains(&name.as_str()) {
+                self.mask.add_strings_of(value);
+            }
+        }
     }
 }
 
@@ -84,6 +98,7 @@ impl Exchange<'_> {
     pub fn end(mut self, status: u16, body: &[u8]) {
         self.request.status = Some(status);
         let body: Value = serde_json::from_slice(body).unwrap_or_default();
+        self.ledger.mask_fields(&self.request, &body["data"]);
         let mut state = self.ledger.state();
         if self.request.is_served() {
             self.note_credentials(&mut state, &body);

@@ -12,6 +12,7 @@ use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use vaultquake_model::record::Journal;
+use vaultquake_model::secret_scan::Mask;
 use vaultquake_model::{ApplicationEvent, Event, HeldKind, IssuedCredential, RecordedRequest, Refusal, Span};
 
 pub const RENEW_SELF: &str = "auth/token/renew-self";
@@ -32,6 +33,8 @@ pub struct Ledger {
     pub id: String,
     pub journal: Journal,
     logins: ProvidedLogins,
+    /// Gets every secret that the application sends or receives.
+    mask: Mask,
     state: Mutex<LedgerState>,
 }
 
@@ -70,8 +73,15 @@ struct Held {
 }
 
 impl Ledger {
-    pub fn new(id: &str, journal: &Journal, logins: ProvidedLogins) -> Self {
-        Self { id: id.to_owned(), journal: journal.clone(), logins, state: Mutex::default() }
+    pub fn new(id: &str, journal: &Journal, logins: ProvidedLogins, mask: &Mask) -> Self {
+        mask.add(&logins.secret_id);
+        Self {
+            id: id.to_owned(),
+            journal: journal.clone(),
+            logins,
+            mask: mask.clone(),
+            state: Mutex::default(),
+        }
     }
 
     fn state(&self) -> MutexGuard<'_, LedgerState> {

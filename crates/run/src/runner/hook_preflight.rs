@@ -12,7 +12,7 @@
 
 use super::RunError;
 use crate::fault::{STANDBYS_CANNOT, of_step};
-use crate::watchdog::undo;
+use crate::watchdog::undo_so_far;
 use reqwest::Method;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, wait_until};
@@ -239,7 +239,7 @@ impl HookPreflight<'_> {
 
     /// Heals the follower as the watchdog would do it, and waits until the cluster is healthy.
     async fn bring_back(&self, id: &NodeId) -> Result<()> {
-        let undone = undo(self.folder, &mut |_| {}).await;
+        let undone = undo_so_far(self.folder, &mut |_| {}).await;
         if undone.trouble.is_empty() { self.serves(id).await } else { Err(undone.trouble.join("; ").into()) }
     }
 

@@ -21,7 +21,6 @@ use vaultquake_cluster::backend::{Ability, Cluster, ClusterView, Signal};
 use vaultquake_cluster::machine::{blocking, priority};
 use vaultquake_load::LoadEngine;
 use vaultquake_model::record::Journal;
-use vaultquake_model::secret_scan::RunSecrets;
 use vaultquake_model::{
     ByteCount, ErrorKind, Event, NodeId, ObjectiveId, Operation, PlaintextSearch, Role, Scenario, Unit,
 };
@@ -66,7 +65,7 @@ impl Housekeeping {
         let Run { request, folder, journal, testbed, progress, stop, started_at, .. } = *run;
         let Some(length) = request.scenario.stretched_to() else { return Ok(None) };
         let failed = |error: io::Error| RunError::SetUp(format!("the housekeeping of the long run: {error}"));
-        let secrets = RunSecrets::read(&folder.private()).map_err(failed)?;
+        let secrets = folder.secrets().map_err(failed)?;
         let secrets = secrets.ok_or_else(|| failed(io::Error::other("its secrets are not known")))?;
         let files = file_scan::remains(testbed, &request.scenario);
         let log_start = crate::observe::LogStart::new(started_at, &request.scenario);

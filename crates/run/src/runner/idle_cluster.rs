@@ -61,6 +61,7 @@ impl IdleCluster {
             keys: &Keyspace::new(plan, mount, access.tenants.clone(), String::new()).into(),
             prefix: "",
             private: &folder.private(),
+            mask: folder.mask(),
             journal: &journal,
             progress,
         };

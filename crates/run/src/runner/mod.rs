@@ -60,6 +60,7 @@ mod run_context;
 mod run_error;
 mod run_request;
 mod scenario_limits;
+mod scenario_secrets;
 mod seal_setup;
 mod sizing;
 mod slow_steps;

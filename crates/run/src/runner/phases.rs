@@ -8,12 +8,14 @@ use super::replicas::Replicas;
 use super::run_context::Run;
 use super::run_error::setup_failed;
 use super::scenario_limits::check_scenario;
+use super::scenario_secrets::note_secrets_of;
 use super::slow_steps::noting_quotas;
 use super::{
     BackendChoice, Progress, RunError, RunRequest, Stop, StopReason, Testbed, actions, file_scan, fill,
     upgrade_advice,
 };
 use crate::client_path::pod_command;
+use crate::folder_secrets::mask_logs;
 use crate::observe::RunFiles;
 use crate::site::Account;
 use std::sync::{Arc, OnceLock};
@@ -69,6 +71,8 @@ pub async fn run(
     {
         journal.write(Event::HarnessError { reason: format!("the server files are unreadable: {error}") });
     }
+    note_secrets_of(&request.scenario, folder.mask());
+    mask_logs(&folder);
     // Nobody has checked this since the load stopped.
     if let Some(reason) = journal.trouble() {
         stop.ask(StopReason::Trouble(reason.clone()));

@@ -120,7 +120,7 @@ fn filled(spec: &RequestSpec, names: &Names) -> RequestSpec {
 }
 
 /// Servers quote what they refuse.
-fn secrets(spec: &RequestSpec) -> impl Iterator<Item = &Value> {
+pub(super) fn secrets(spec: &RequestSpec) -> impl Iterator<Item = &Value> {
     spec.setup
         .iter()
         .map(|setup| &setup.data)

@@ -1,4 +1,4 @@
-//! Prepares the key of a cluster with auto-unseal, and saves a cluster's keys in the run folder.
+//! Prepares the key of a cluster with auto-unseal, and keeps a cluster's keys for the search for secrets.
 
 use super::RunError;
 use super::run_error::setup_failed;
@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::net::Ipv4Addr;
 use std::path::Path;
 use std::sync::Arc;
-use vaultquake_cluster::backend::{NewSeal, SealStanza};
+use vaultquake_cluster::backend::{Credentials, NewSeal, SealStanza};
 use vaultquake_cluster::services::SealKms;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Scenario, SealKind, Server};
@@ -94,16 +94,30 @@ impl SealSetup {
     }
 }
 
-/// Saves the keys of a cluster. The search for secrets reads them, and so does a person whose cluster
-/// outlived the harness.
+/// Keeps the keys of an attached cluster for the search for secrets. They are the user's, so they stay in
+/// memory.
+pub fn remember_in(folder: &RunFolder, canary: &str) -> KeepKeys {
+    let folder = folder.clone();
+    let canary = canary.to_owned();
+    Box::new(move |access| {
+        folder.remember_keys(as_json(access, &canary));
+        Ok(())
+    })
+}
+
+/// Saves the keys of a cluster that the run has initialised, until the run's folder is finished. The command
+/// outside a runner container needs the file.
 pub fn keep_in(folder: &RunFolder, canary: &str) -> KeepKeys {
     let folder = folder.clone();
     let canary = canary.to_owned();
     Box::new(move |access| {
-        let secrets = json!({ "access": access, "canary": canary });
-        let written = folder.write_secret("secrets.json", secrets.to_string().as_bytes());
+        let written = folder.write_secret("secrets.json", as_json(access, &canary).as_bytes());
         written.map(drop).map_err(|error| error.to_string())
     })
+}
+
+fn as_json(access: &Credentials, canary: &str) -> String {
+    json!({ "access": access, "canary": canary }).to_string()
 }
 
 /// For the copy of a cluster that is in use. Its keys stay in memory.

@@ -13,7 +13,7 @@ use super::request_loads::{self, Presets};
 use super::restore::{Restoring, take_snapshot};
 use super::run_context::Run;
 use super::run_error::setup_failed;
-use super::seal_setup::{in_memory_key_store, keep_in};
+use super::seal_setup::{in_memory_key_store, keep_in, remember_in};
 use super::sizing::{faults_for, is_ramp, keyspace_plan, ramp_objective_us, steady_for};
 use super::timeline::Timeline;
 use super::token_renewal::{check_token_lives, keep_alive};
@@ -63,6 +63,8 @@ impl Run<'_> {
         let canary = format!("vqc{:012x}", rand::rng().random_range(0..1u64 << 48));
         let keep_keys = if testbed.origin.snapshot_copy().is_some() {
             in_memory_key_store()
+        } else if testbed.is_attached() {
+            remember_in(folder, &canary)
         } else {
             keep_in(folder, &canary)
         };
@@ -337,6 +339,7 @@ impl Run<'_> {
             database,
             prefix: &testbed.prefix,
             private: &private,
+            mask: folder.mask(),
             journal,
             progress: progress.as_ref(),
         };

@@ -4,12 +4,13 @@
 //! the harness has: however the harness ends, the pipe closes. After an orderly end the watchdog does
 //! nothing. It never injects anything.
 //!
-//! It works from two files, `private/intents.jsonl` and `private/made.jsonl`. If the watchdog dies too,
-//! `vaultquake clean` does the same from the same files.
+//! It works from `private/intents.jsonl` and `private/made.jsonl`, and from the [`AttachRecord`] in the run's
+//! state folder. If the watchdog dies too, `vaultquake clean` does the same from the same files.
 
 mod process;
 mod undo;
 
-pub use process::{Watchdog, WatchdogError, main, spawn};
+pub use process::{Watchdog, WatchdogError, main, spawn, wait_for_other_cleaners};
+pub(crate) use undo::undo_so_far;
 pub use undo::{AttachRecord, CleanupReport, possible_leftovers, undo};
 pub use vaultquake_cluster::backend::active_node;

@@ -1,6 +1,7 @@
 //! The watchdog's process: how the harness starts and releases it, and what it does when the pipe closes.
 
 use super::undo::undo;
+use crate::folder_secrets::remove_secrets;
 use std::fs::{File, OpenOptions};
 use std::io::{self, Read, Write};
 use std::os::unix::fs::OpenOptionsExt;
@@ -87,6 +88,12 @@ fn open_log(folder: &RunFolder) -> io::Result<File> {
     OpenOptions::new().create(true).append(true).mode(0o600).open(folder.private().join("watchdog.log"))
 }
 
+/// Waits until no watchdog and no `clean` works on the folder, and keeps them out until the result is dropped.
+/// So whoever then finds the run's own lock taken knows that the run is alive. Not every file system has locks.
+pub fn wait_for_other_cleaners(folder: &RunFolder) -> Option<File> {
+    File::open(folder.private()).ok().filter(|private| private.lock().is_ok())
+}
+
 /// The hidden subcommand `watchdog <run folder>`. Exits with 0 when nothing is left to undo.
 pub fn main(run_folder: &Path) -> ExitCode {
     let mut last = Vec::new();
@@ -106,6 +113,7 @@ pub fn main(run_folder: &Path) -> ExitCode {
         }
     };
     say("Vaultquake ended without cleaning up");
+    let _turn = wait_for_other_cleaners(&folder);
     let lock = FileLock::acquire(&folder.lock(), LOCK_WITHIN, &mut say);
     let _lock = match lock {
         Ok(lock) => lock,
@@ -122,7 +130,8 @@ pub fn main(run_folder: &Path) -> ExitCode {
         }
     };
     let undone = runtime.block_on(undo(&folder, &mut say));
-    if undone.trouble.is_empty() {
+    let removed = remove_secrets(&folder).inspect_err(|error| say(&format!("secrets may be left: {error}")));
+    if undone.trouble.is_empty() && removed.is_ok() {
         say("nothing is left to undo");
         return ExitCode::SUCCESS;
     }

@@ -18,7 +18,8 @@ use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{AttachFile, NodeId, bail};
 
-/// What is needed to undo changes on a cluster later. Stored in `private/attach.json`.
+/// What is needed to undo changes on a cluster later. It can contain the user's token, so it is
+/// stored in the run's state folder, and only until everything is undone.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct AttachRecord {
     /// With absolute paths only, because the undo may run in any working directory.
@@ -49,24 +50,42 @@ const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 impl AttachRecord {
     pub fn write(&self, folder: &RunFolder) -> Result<(), vaultquake_model::record::RecordError> {
         let text = serde_json::to_vec(self).expect("plain data serialises");
-        folder.write_secret(NAME, &text).map(drop)
+        folder.make_state()?.write_secret(NAME, &text).map(drop)
     }
 
     /// `None` if the run did not get that far, or has no attached cluster.
     pub fn read(folder: &RunFolder) -> Result<Option<Self>> {
-        let path = folder.private().join(NAME);
-        match std::fs::read(&path) {
-            Ok(bytes) => serde_json::from_slice(&bytes)
-                .map(Some)
-                .explain(|error| format!("{} has an unexpected format: {error}", path.display())),
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => Ok(None),
-            Err(error) => bail!("cannot read {}: {error}", path.display()),
-        }
+        let Some(path) = folder.find_private(NAME) else { return Ok(None) };
+        let bytes =
+            std::fs::read(&path).explain(|error| format!("cannot read {}: {error}", path.display()))?;
+        // The parser's own message may quote the token.
+        serde_json::from_slice(&bytes)
+            .map_err(|_| format!("{} has an unexpected format", path.display()).into())
+    }
+
+    fn remove(folder: &RunFolder) -> Result<()> {
+        let Some(path) = folder.find_private(NAME) else { return Ok(()) };
+        let removed = std::fs::remove_file(&path).and_then(|()| folder.remove_empty_state());
+        removed.explain(|error| {
+            format!("cannot remove {}, which may contain your token: {error}", path.display())
+        })
     }
 }
 
-/// Heals and removes everything that is left according to the folder. `say` gets each step as it is done.
+/// Heals and removes everything that is left according to the folder, and then the [`AttachRecord`]. `say` gets
+/// each step as it is done.
 pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> CleanupReport {
+    let mut log = UndoLog { report: undo_so_far(folder, say).await, say };
+    if log.report.trouble.is_empty()
+        && let Err(problem) = AttachRecord::remove(folder)
+    {
+        log.failed(problem.into());
+    }
+    log.report
+}
+
+/// Does the same for a run that goes on, and so still needs its record.
+pub(crate) async fn undo_so_far(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> CleanupReport {
     let mut log = UndoLog { report: CleanupReport::default(), say };
     if let Err(problem) = try_undo(folder, &mut log).await {
         log.failed(problem.into());
@@ -109,7 +128,14 @@ async fn try_undo(folder: &RunFolder, log: &mut UndoLog<'_>) -> Result<()> {
     if open.is_empty() && made.is_empty() {
         return Ok(());
     }
-    let record = AttachRecord::read(folder)?.ok_or("the attached cluster is not recorded")?;
+    let record = AttachRecord::read(folder)?.ok_or_else(|| {
+        format!(
+            "this may be left on the cluster: {}. The record of how to reach it is not in {}, so run `clean` as \
+             the user and on the machine that started the run, or use `clean --cluster FILE`",
+            possible_leftovers(folder).join(", "),
+            RunFolder::states_root().display()
+        )
+    })?;
     // A running hook of the dead harness could take the node down again after the heal, so it is ended first.
     for left in open.iter().filter(|left| !left.act_ended) {
         if left.hook.is_some_and(HookProcess::end) {

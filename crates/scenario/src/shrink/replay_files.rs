@@ -3,17 +3,18 @@
 
 use super::recorded_schedule::{SCHEDULE, Schedule, happened, named};
 use super::search::{Shrunk, Smallest};
-use super::source::{SOURCE, derive, has_secrets};
+use super::source::{derive, has_secrets};
 use crate::{Notes, as_file, load_scenario};
 use serde_json::json;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 use vaultquake_model::Scenario;
-use vaultquake_model::record::{BLUEPRINT, RecordError, RunFolder, SavedRun};
+use vaultquake_model::record::{
+    BLUEPRINT, KNOWN_FINDINGS, RecordError, RunFolder, SCENARIO_SOURCE, SavedRun,
+};
 
 /// The smallest schedule that also failed.
 pub const SMALLEST: &str = "smallest.yaml";
-const KNOWN_FINDINGS: &str = "known-findings.yaml";
 
 /// Writes the schedule of a run with random faults, and the known findings of the run. Writes nothing for
 /// other runs.
@@ -26,7 +27,7 @@ pub fn save_schedule(folder: &RunFolder, run: &SavedRun) -> Result<Option<PathBu
     else {
         return Ok(None);
     };
-    let derived = derive(&folder.private().join(SOURCE), &scenario, &notes);
+    let derived = folder.find_private(SCENARIO_SOURCE).and_then(|source| derive(&source, &scenario, &notes));
     let is_private = derived.is_some() && has_secrets(&scenario);
     let Some(text) = derived.or_else(|| as_file(&scenario, &beside(), &notes).ok()) else { return Ok(None) };
     if !run.info.known_findings.is_empty() {
@@ -37,10 +38,9 @@ pub fn save_schedule(folder: &RunFolder, run: &SavedRun) -> Result<Option<PathBu
     write(folder, SCHEDULE, &text, is_private).map(Some)
 }
 
-/// Where the schedule of a run is, if it has one. One with the bodies of requests is in the private folder.
+/// Where the schedule of a run is, if it has one. One that may contain secrets is in the run's state folder.
 pub fn schedule_path(folder: &RunFolder) -> PathBuf {
-    let private = folder.private().join(SCHEDULE);
-    if private.is_file() { private } else { folder.root().join(SCHEDULE) }
+    folder.find_private(SCHEDULE).unwrap_or_else(|| folder.root().join(SCHEDULE))
 }
 
 /// Writes the smallest schedule; `rows` are the rows that failed.
@@ -84,12 +84,15 @@ pub fn save_smallest(
             source: std::io::Error::other(format!("the scenario differs from {SCHEDULE}, and {error}")),
         })?,
     };
-    write(folder, SMALLEST, &text, path.starts_with(folder.private()))
+    write(folder, SMALLEST, &text, folder.find_private(SCHEDULE).is_some())
 }
 
 fn write(folder: &RunFolder, name: &str, text: &str, is_private: bool) -> Result<PathBuf, RecordError> {
-    let write = if is_private { RunFolder::write_secret } else { RunFolder::write_whole };
-    write(folder, name, text.as_bytes())
+    if is_private {
+        folder.make_state_for_schedule()?.write_secret(name, text.as_bytes())
+    } else {
+        folder.write_whole(name, text.as_bytes())
+    }
 }
 
 fn beside() -> String {

@@ -7,11 +7,8 @@ use crate::{Node, map};
 use crate::{Notes, RuleSet, emit, shipped_name};
 use serde_json::{Value, json};
 use std::path::{Path, PathBuf};
-use vaultquake_model::record::{BLUEPRINT, RecordError, RunFolder};
+use vaultquake_model::record::{BLUEPRINT, RecordError, RunFolder, SCENARIO_SOURCE};
 use vaultquake_model::{ActionKind, FaultKind, Scenario};
-
-/// In the private folder, because a scenario may contain secrets.
-pub(super) const SOURCE: &str = "scenario.yaml";
 
 /// A scenario file as it was when the command began. It may be edited while runs go on.
 #[derive(Clone)]
@@ -69,7 +66,8 @@ impl ScenarioSource {
         let mut loads = file.list("load");
         loads.extend((loads.len()..scenario.load.len()).filter_map(|index| emit::load(scenario, index).ok()));
         file.set("load", Node::List(loads));
-        run.write_secret(SOURCE, file.to_file(&Notes::default()).as_bytes()).map(drop)
+        let folder = if has_secrets(scenario) { &run.make_state()? } else { run };
+        folder.write_secret(SCENARIO_SOURCE, file.to_file(&Notes::default()).as_bytes()).map(drop)
     }
 }
 

@@ -289,9 +289,10 @@ fn a_schedule_keeps_everything_of_its_source_and_shares_no_secret() {
         let out = tempfile::tempdir().unwrap();
         let folder = RunFolder::make(out.path()).unwrap();
         let smallest = shrunk_from(&write("x.yaml", &text), rules, &folder);
-        assert_eq!(smallest.starts_with(folder.private()), more == request);
-        for shared in std::fs::read_dir(out.path()).unwrap() {
+        assert_eq!(smallest.starts_with(out.path()), more != request);
+        for shared in [out.path(), &folder.private()].into_iter().flat_map(std::fs::read_dir).flatten() {
             assert!(!std::fs::read_to_string(shared.unwrap().path()).unwrap_or_default().contains("hunter2"));
         }
+        folder.remove().unwrap();
     }
 }

@@ -4,7 +4,7 @@
 use super::connection_settings::{nodes_of, services_of};
 use super::disposable_check::{Consent, HookPurpose, health, judge_of, product_of, read_cluster_ids};
 use super::intent_log::{IntentLog, OpenFault, intents_file};
-use super::run_hook::{HookRunner, output_folder};
+use super::run_hook::{HOOK_LOGS, HookRunner};
 use crate::backend::{
     Ability, Cluster, ClusterError, Credentials, FaultEvidence, HealthSource, Hosts, Node, NodeFiles, Signal,
     capabilities,
@@ -15,6 +15,7 @@ use std::sync::OnceLock;
 use vaultquake_client::Client;
 use vaultquake_input::{read_token, read_unseal_keys};
 use vaultquake_model::record::RecordError;
+use vaultquake_model::secret_scan::Mask;
 use vaultquake_model::{AttachFile, AttachNode, AttachSource, HookName, NodeId, UpgradeSide};
 
 const NOT_FOR_PODS: &str = "this cannot be done to pods";
@@ -49,12 +50,26 @@ type Watched = Box<dyn Fn() -> Result<(), String> + Send + Sync>;
 
 /// Hooks for pods also need to know which cluster may be harmed, and where the addresses are kept.
 fn hooks_of(file: &AttachFile, output: PathBuf, hooks_in: &Path, version: &str) -> HookRunner {
-    let hooks = HookRunner::new(output, hooks_in.to_owned(), version.to_owned())
+    let hooks = HookRunner::new(output, hooks_in.to_owned(), version.to_owned(), secrets_of(file))
         .with("VQ_CLUSTER_ID", file.disposable.as_deref().unwrap_or_default());
     match &file.addresses {
         Some(addresses) => hooks.with("VQ_ADDRESSES", addresses.display()),
         None => hooks,
     }
+}
+
+/// The secrets that a hook could print. A file that cannot be read is reported where it is needed.
+fn secrets_of(file: &AttachFile) -> Mask {
+    let mask = Mask::default();
+    mask.add_environment();
+    file.token.iter().chain(file.headers.values()).for_each(|secret| mask.add(&secret.0));
+    read_token(&file.token_file).iter().for_each(|token| mask.add(token));
+    file.unseal_keys_file
+        .iter()
+        .flat_map(|path| read_unseal_keys(path))
+        .flatten()
+        .for_each(|key| mask.add(&key));
+    mask
 }
 
 impl AttachCluster {
@@ -111,7 +126,7 @@ impl AttachCluster {
             cluster_id,
             unseals_itself,
             threshold,
-            hooks: hooks_of(file, output_folder(private), hooks_in, &version),
+            hooks: hooks_of(file, private.join(HOOK_LOGS), hooks_in, &version),
             version,
             product,
             intents: IntentLog::open(&intents_file(private)).map_err(|error| failed(&error))?,

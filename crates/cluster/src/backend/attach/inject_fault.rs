@@ -299,7 +299,10 @@ mod tests {
         ] {
             assert!(error.contains("it has ended"), "{error}");
         }
-        assert!(!fake.down().exists() && !fake.folder.path().join("hooks").exists());
+        assert!(
+            !fake.down().exists()
+                && !fake.folder.path().join(crate::backend::attach::run_hook::HOOK_LOGS).exists()
+        );
         let cluster = cluster.watched_by(Box::new(|| Ok(())));
         let took = cluster.signal(&fake.n1(), Signal::Kill).await.unwrap();
         assert!(took.evidence.contains("n1 refuses connections"), "{}", took.evidence);

@@ -28,5 +28,5 @@ pub use connection_settings::{connection_remarks, nodes_of, proxies_of, services
 pub use disposable_check::{Consent, judge, product_of, read_cluster_ids};
 pub use intent_log::{HookProcess, Intent, IntentLog, OpenFault, OpenIntent, intents_file, open_intents};
 pub use readiness::{unready, unready_of, unusable};
-pub use run_hook::HOOK_WITHIN;
+pub use run_hook::{HOOK_LOGS, HOOK_WITHIN};
 pub use service_check::check_service;

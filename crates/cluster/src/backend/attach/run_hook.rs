@@ -1,14 +1,14 @@
-//! Runs the shell commands of an attach file. Their output may contain secrets, so it is kept in the private
-//! folder and no error quotes it. Only the terminal may show its last lines. Whether a hook may run is
+//! Runs the shell commands of an attach file. Their output may contain secrets, so it is saved only after they
+//! are masked, and no error quotes it. Only the terminal may show its last lines. Whether a hook may run is
 //! decided before.
 
 use super::intent_log::HookProcess;
 use crate::machine::own_program;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::fs::{self, File, OpenOptions};
-use std::io;
+use std::io::{self, BufReader, BufWriter, Seek};
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::process::Stdio;
 use std::time::{Duration, Instant};
 use tokio::io::AsyncWriteExt;
@@ -16,8 +16,11 @@ use tokio::process::Command;
 use vaultquake_input::kind_of;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::RecordError;
+use vaultquake_model::secret_scan::Mask;
 use vaultquake_model::{HookName, NodeId, bail};
 
+/// The folder for the output of a run's hooks, in its private folder.
+pub const HOOK_LOGS: &str = "hook-logs";
 /// A hook that takes longer is killed.
 pub const HOOK_WITHIN: Duration = Duration::from_secs(30);
 /// A hook that heals may take this many times longer, because it may wait for a machine or a volume.
@@ -35,15 +38,16 @@ pub struct HookRunner {
     /// counts.
     variables: Vec<(&'static str, String)>,
     within: Duration,
+    mask: Mask,
 }
 
 impl HookRunner {
-    pub fn new(folder: PathBuf, hooks_in: PathBuf, version: String) -> Self {
+    pub fn new(folder: PathBuf, hooks_in: PathBuf, version: String, mask: Mask) -> Self {
         let mut variables = vec![("VQ_VERSION", version)];
         // Some ready-made hooks are commands of this program.
         variables
             .extend(own_program().ok().map(|program| ("VQ_PROGRAM", program.to_string_lossy().into_owned())));
-        Self { folder, hooks_in, variables, within: HOOK_WITHIN }
+        Self { folder, hooks_in, variables, within: HOOK_WITHIN, mask }
     }
 
     /// The same runner, with one more variable for its hooks or another value for one.
@@ -66,11 +70,13 @@ impl HookRunner {
     ) -> Result<Duration> {
         let began = Instant::now();
         let name = format!("hook `{}` of {node}", hook.name());
-        let (output, path) = self.output_file(hook, node).explain(|error| {
+        let (log, path) = self.output_file(hook, node).explain(|error| {
             format!("{name}: cannot create a file for its output in {}: {error}", self.folder.display())
         })?;
         let peers: Vec<_> = peers.iter().map(NodeId::as_str).collect();
         let cannot = |error: &Error| format!("{name} cannot be run in {}: {error}", self.hooks_in.display());
+        // A file without a name, so that nothing unmasked is left even if we are killed.
+        let mut output = tempfile::tempfile().explain(cannot)?;
         let mut child = Command::new("sh")
             // The shell waits for a line before it runs the command. If we die first, that line never comes.
             .args(["-c", r#"read -r go && exec sh -c "$0" </dev/null"#])
@@ -82,7 +88,7 @@ impl HookRunner {
             .envs(self.variables.clone())
             .stdin(Stdio::piped())
             .stdout(output.try_clone().explain(cannot)?)
-            .stderr(output)
+            .stderr(output.try_clone().explain(cannot)?)
             // In a process group of its own, the hook is killed with everything it started, and a Ctrl-C at
             // the terminal does not reach it.
             .process_group(0)
@@ -104,19 +110,23 @@ impl HookRunner {
         let where_output = format!("its output is in {}", path.display());
         let within = if hook.heals() { self.within * HEALS_LONGER } else { self.within };
         tracing::info!("running {name}, at most {:.0} s", within.as_secs_f64());
-        match tokio::time::timeout(within, child.wait()).await {
+        let ended = tokio::time::timeout(within, child.wait()).await;
+        if ended.is_err() {
+            if let Some(group) = group {
+                let _ = kill_process_group(group, Signal::KILL);
+            }
+            let _ = child.wait().await;
+        }
+        self.mask.add_command(command);
+        // A full disk must not turn a heal that has succeeded into a failure.
+        let _ = output.rewind().and_then(|()| self.mask.copy(BufReader::new(output), BufWriter::new(log)));
+        match ended {
             Ok(Ok(status)) if status.success() => Ok(began.elapsed()),
             Ok(Ok(status)) => bail!("{name} failed with {status}; {where_output}"),
             Ok(Err(error)) => {
                 bail!("{name}: cannot tell how it ended: {error}; {where_output}")
             }
-            Err(_) => {
-                if let Some(group) = group {
-                    let _ = kill_process_group(group, Signal::KILL);
-                }
-                let _ = child.wait().await;
-                bail!("{name} was killed after {} s; {where_output}", within.as_secs_f64())
-            }
+            Err(_) => bail!("{name} was killed after {} s; {where_output}", within.as_secs_f64()),
         }
     }
 
@@ -134,6 +144,7 @@ impl HookRunner {
         let path = self.latest(hook, node).map(|path| path.with_extension("evidence"));
         let text = path.and_then(|path| fs::read(path).ok()).unwrap_or_default();
         let line = String::from_utf8_lossy(&text).lines().next().map(printable).unwrap_or_default();
+        let line = self.mask.text(&line);
         if line.is_empty() {
             line
         } else {
@@ -175,15 +186,11 @@ fn printable(line: &str) -> String {
     }
 }
 
-/// The folder for the output of a run's hooks, below its private folder.
-pub fn output_folder(private: &Path) -> PathBuf {
-    private.join("hooks")
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
     use crate::machine::poll_until;
+    use std::path::Path;
 
     fn runner(folder: &Path) -> HookRunner {
         HookRunner {
@@ -191,6 +198,7 @@ mod tests {
             hooks_in: folder.to_owned(),
             variables: vec![("VQ_VERSION", "2.7.2".into())],
             within: Duration::from_millis(500),
+            mask: Mask::default(),
         }
     }
 
@@ -252,6 +260,16 @@ mod tests {
         run(folder.path(), "echo $VQ_NODE $VQ_PEERS $VQ_VERSION; echo words >&2").await.unwrap();
         let output = fs::read_to_string(folder.path().join("hooks/n1-kill-1.log")).unwrap();
         assert_eq!(output, "n1 n2,n3 2.7.2\nwords\n");
+    }
+
+    #[tokio::test]
+    async fn the_secrets_that_a_hook_prints_are_not_saved() {
+        let folder = tempfile::tempdir().unwrap();
+        run(folder.path(), "SSH_PASSWORD=hush-1 sh -c 'echo $SSH_PASSWORD s.madeUpMadeUpMadeUpMadeU'")
+            .await
+            .unwrap();
+        let output = fs::read_to_string(folder.path().join("hooks/n1-kill-1.log")).unwrap();
+        assert_eq!(output, "(secret) (secret)\n");
     }
 
     #[tokio::test]

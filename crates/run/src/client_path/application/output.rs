@@ -73,7 +73,7 @@ mod tests {
     fn a_token_is_found_even_if_it_is_written_in_two_parts() {
         let folder = tempfile::tempdir().unwrap();
         let journal = Journal::create(&folder.path().join("journal"), Instant::now()).unwrap();
-        let ledger = Ledger::new("shop", &journal, ProvidedLogins::default());
+        let ledger = Ledger::new("shop", &journal, ProvidedLogins::default(), &Default::default());
         ledger.give_token("s.OWN", Duration::from_secs(20));
         let path = folder.path().join("log");
         let mut search = OutputSearch::new(path.clone());

@@ -85,7 +85,7 @@ impl Recorder {
             );
         }
 
-        let ledger = Arc::new(Ledger::new(id, setting.journal, logins));
+        let ledger = Arc::new(Ledger::new(id, setting.journal, logins, setting.mask));
         let mut tasks = JoinSet::new();
         for (index, node) in targets.iter().enumerate() {
             let tls = RelayTls::new(&node.endpoint, trust, certificates.as_ref())?;

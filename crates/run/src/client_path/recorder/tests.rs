@@ -13,7 +13,7 @@ use vaultquake_model::record::Journal;
 fn ledger() -> (tempfile::TempDir, Arc<Ledger>) {
     let folder = tempfile::tempdir().unwrap();
     let journal = Journal::create(&folder.path().join("journal"), Instant::now()).unwrap();
-    (folder, Ledger::new("shop", &journal, ProvidedLogins::default()).into())
+    (folder, Ledger::new("shop", &journal, ProvidedLogins::default(), &Default::default()).into())
 }
 
 async fn misbehave(listener: TcpListener) {

@@ -31,7 +31,6 @@ use std::io;
 use vaultquake_cluster::backend::NodeFiles;
 use vaultquake_cluster::machine::blocking;
 use vaultquake_model::record::{Journal, RunFolder};
-use vaultquake_model::secret_scan::RunSecrets;
 use vaultquake_model::{Event, NodeId, PlaceKind, PlaintextSearch};
 
 /// The files that a run's cluster has left.
@@ -87,7 +86,7 @@ pub async fn look_at_what_is_left(
     let folder = folder.clone();
     let journal = journal.clone();
     blocking(move || {
-        let Some(secrets) = RunSecrets::read(&folder.private())? else { return Ok(()) };
+        let Some(secrets) = folder.secrets()? else { return Ok(()) };
         let is_cheap = find_files::total_bytes(&remains) <= CHEAP_BYTES;
         if removed.is_none() && (asked.audit || is_cheap) {
             let read = audit::read(&folder.history(), &remains, &is_cancelled)?;
