@@ -6,6 +6,7 @@ use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::Duration;
+use vaultquake_cluster::machine::children::die_with_parent_by;
 use vaultquake_cluster::machine::own_program;
 use vaultquake_driver::options::AssessOptions;
 use vaultquake_intake::Deployment;
@@ -105,6 +106,7 @@ impl Rehearsals<'_> {
         let mut command = Command::new(own_program()?);
         // In the terminal's group it would get a Ctrl-C twice, and end without cleaning up.
         command.args(arguments).stdin(Stdio::null()).stdout(Stdio::null()).stderr(errors).process_group(0);
+        die_with_parent_by(&mut command, Signal::INT);
         let mut child = command.spawn().context("cannot start this program again")?;
         let mut is_stopped = false;
         while child.try_wait()?.is_none() {

@@ -5,13 +5,12 @@ use crate::redis::{Redis, RedisAddress};
 use crate::response_mutation::Received;
 use crate::{CaseError, Checked};
 use reqwest::Method;
-use rustix::process::Signal;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::fs::OpenOptions;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::process::Command;
+use std::process::{Command, Stdio};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use tokio::sync::{Mutex, OnceCell};
@@ -177,7 +176,7 @@ impl ServiceUnderTest {
         if let Some(ca) = ca_file {
             started.env("VAULT_CACERT", ca);
         }
-        let process = ChildProcess::spawn(started, Signal::KILL)?;
+        let process = ChildProcess::spawn_with_descendants(started, Stdio::null())?;
         let url = format!("http://{}", port.addr());
         let service = Self::at(&url, Some(redis.address().clone()), Some(MOUNT.to_owned()), true)?;
         Ok(Self {

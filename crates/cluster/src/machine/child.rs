@@ -5,7 +5,7 @@
 //! them with it.
 
 use super::children::die_with_parent_by;
-use super::ptrace;
+use super::{keeper, ptrace};
 use rustix::process::{
     Pid, Signal as Posix, WaitId, WaitIdOptions, kill_process, kill_process_group, waitid,
 };
@@ -28,7 +28,8 @@ fn spawner() -> &'static mpsc::Sender<Job> {
             .spawn(move || {
                 super::priority::reset_thread_priority();
                 for (mut command, after, reply) in receiver {
-                    let child = command.spawn().map(|child| ChildProcess { child, ended: None });
+                    let child =
+                        command.spawn().map(|child| ChildProcess { child, ended: None, is_keeper: false });
                     // If the caller is gone, the child is dropped here, which ends it.
                     let _ = reply.send(child.and_then(|child| after(child.pid()).map(|()| child)));
                 }
@@ -42,6 +43,8 @@ fn spawner() -> &'static mpsc::Sender<Job> {
 pub struct ChildProcess {
     child: Child,
     ended: Option<ExitStatus>,
+    /// Whether the child is the keeper of the program, and not the program itself.
+    is_keeper: bool,
 }
 
 impl ChildProcess {
@@ -52,28 +55,35 @@ impl ChildProcess {
     }
 
     /// Starts the process like [`ChildProcess::spawn`], with a standard input.
-    pub fn spawn_fed(command: Command, stdin: Stdio, at_our_death: Posix) -> io::Result<Self> {
-        Self::spawn_then(command, stdin, at_our_death, |_| Ok(()))
+    pub fn spawn_fed(mut command: Command, stdin: Stdio, at_our_death: Posix) -> io::Result<Self> {
+        die_with_parent_by(&mut command, at_our_death);
+        Self::spawn_then(command, stdin, |_| Ok(()))
+    }
+
+    /// Starts a program that may start others. They all end when the program ends, when this is dropped, and
+    /// when the harness is gone. [`ChildProcess::pid`] is that of their keeper.
+    pub fn spawn_with_descendants(mut command: Command, stdin: Stdio) -> io::Result<Self> {
+        let harness = rustix::process::getpid();
+        // SAFETY: `pre_exec` calls it between fork and exec.
+        unsafe { command.pre_exec(move || keeper::become_keeper(harness)) };
+        let mut child = Self::spawn_then(command, stdin, |_| Ok(()))?;
+        child.is_keeper = true;
+        Ok(child)
     }
 
     /// Starts a process that pauses before the first instruction of its program, until it gets SIGCONT.
     pub(super) fn spawn_paused(mut command: Command) -> io::Result<Self> {
         // SAFETY: between fork and exec the function makes one system call and allocates nothing.
         unsafe { command.pre_exec(ptrace::stop_after_exec) };
-        Self::spawn_then(command, Stdio::null(), Posix::KILL, ptrace::leave_paused)
+        die_with_parent_by(&mut command, Posix::KILL);
+        Self::spawn_then(command, Stdio::null(), ptrace::leave_paused)
     }
 
-    fn spawn_then(
-        mut command: Command,
-        stdin: Stdio,
-        at_our_death: Posix,
-        after: AfterSpawn,
-    ) -> io::Result<Self> {
+    fn spawn_then(mut command: Command, stdin: Stdio, after: AfterSpawn) -> io::Result<Self> {
         command
             .stdin(stdin)
             // A Ctrl-C at the terminal is for the harness, which then ends its children.
             .process_group(0);
-        die_with_parent_by(&mut command, at_our_death);
         let (reply, response) = mpsc::channel();
         spawner().send((command, after, reply)).map_err(|_| io::Error::other("the spawning thread ended"))?;
         response.recv().map_err(|_| io::Error::other("the spawning thread ended"))?
@@ -127,6 +137,7 @@ impl ChildProcess {
     pub fn destroy_group(&mut self) {
         // Once the process is reaped, its id may belong to another process.
         if self.ended.is_none()
+            && !self.is_keeper
             && let Some(pid) = Pid::from_raw(self.pid() as i32)
         {
             let _ = kill_process_group(pid, Posix::KILL);
@@ -137,7 +148,7 @@ impl ChildProcess {
     /// Kills the process and reaps it.
     pub fn destroy(&mut self) {
         if self.ended().is_none() {
-            let _ = self.child.kill();
+            let _ = self.signal(if self.is_keeper { keeper::END } else { Posix::KILL });
             self.ended = self.child.wait().ok();
         }
     }
@@ -171,5 +182,46 @@ pub async fn poll_for<T>(within: Duration, mut look: impl FnMut() -> Option<T>) 
             return found;
         }
         tokio::time::sleep(Duration::from_millis(2)).await;
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::machine::process_tree::is_alive;
+    use std::io::{BufRead, BufReader};
+
+    /// Starts a shell with a worker and a daemon that has left its session. Returns the ids of those two.
+    fn with_daemon(then: &str) -> (ChildProcess, Vec<u32>) {
+        let (output, writer) = io::pipe().unwrap();
+        let script = format!("sleep 60 & echo $!; (setsid sh -c 'echo $$; exec sleep 60' &); {then}");
+        let mut command = Command::new("sh");
+        command.args(["-c", &script]).stdout(writer);
+        let child = ChildProcess::spawn_with_descendants(command, Stdio::null()).unwrap();
+        (child, BufReader::new(output).lines().take(2).map(|line| line.unwrap().parse().unwrap()).collect())
+    }
+
+    #[test]
+    fn the_descendants_end_when_the_child_is_dropped() {
+        let (child, descendants) = with_daemon("wait");
+        assert!(descendants.len() == 2 && descendants.iter().all(|pid| is_alive(*pid)));
+        drop(child);
+        assert!(!descendants.into_iter().any(is_alive));
+    }
+
+    #[tokio::test]
+    async fn the_descendants_end_with_the_program_whose_status_is_reported() {
+        for (end, status) in [("exit 7", "exit code 7"), ("kill -s TERM $$", "signal 15")] {
+            let (mut child, descendants) = with_daemon(&format!("sleep 1; {end}"));
+            let ended = poll_for(Duration::from_secs(20), || child.ended()).await;
+            assert_eq!(ended.map(describe).as_deref(), Some(status));
+            assert!(!descendants.into_iter().any(is_alive));
+        }
+    }
+
+    #[test]
+    fn a_missing_program_is_an_error_of_the_start() {
+        let started = ChildProcess::spawn_with_descendants(Command::new("/no/such/program"), Stdio::null());
+        assert_eq!(started.err().map(|error| error.kind()), Some(io::ErrorKind::NotFound));
     }
 }

@@ -3,7 +3,6 @@
 //! The checks start and end short-lived processes of their own. They affect no other process.
 
 use rustix::process::{Pid, Signal, kill_process};
-use std::io;
 use std::os::unix::process::{CommandExt, ExitStatusExt};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
@@ -27,15 +26,7 @@ pub fn die_with_parent_by(command: &mut Command, signal: Signal) {
     let parent = rustix::process::getpid();
     // SAFETY: between fork and exec only two system calls are made and nothing is allocated.
     unsafe {
-        command.pre_exec(move || {
-            rustix::process::set_parent_process_death_signal(Some(signal))?;
-            // If the parent died before the line above, the kernel no longer sends the signal.
-            if rustix::process::getppid() == Some(parent) {
-                Ok(())
-            } else {
-                Err(io::ErrorKind::Interrupted.into())
-            }
-        });
+        command.pre_exec(move || super::keeper::end_with(parent, signal));
     }
 }
 

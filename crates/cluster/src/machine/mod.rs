@@ -2,7 +2,8 @@
 //! nothing of servers, scenarios or runs.
 //!
 //! * **Child processes end with the harness.** The kernel's parent-death signal fires when the *thread* that
-//!   started a child ends, so one long-lived thread starts them all.
+//!   started a child ends, so one long-lived thread starts them all. A keeper process ends the
+//!   descendants of the user's programs.
 //! * **One command at a time uses the machine** (`lock`), because a run beside another disturbs its
 //!   measurements.
 //! * **Ports** lie below the range for outgoing connections and are locked for the run, so a node that is
@@ -26,6 +27,7 @@ pub mod folder_archive;
 mod folder_view;
 mod frozen_disk;
 pub mod idle_work;
+mod keeper;
 pub mod linked_files;
 pub mod lock;
 mod loop_disk;

@@ -5,7 +5,6 @@ use super::blocking;
 use super::child::{ChildProcess, poll_until};
 use crate::tasks::spawn;
 use rustix::fs::{MemfdFlags, memfd_create};
-use rustix::process::Signal;
 use std::ffi::OsStr;
 use std::fs::File;
 use std::io::{self, Seek, Write};
@@ -17,7 +16,7 @@ use std::time::Duration;
 use tokio::io::AsyncReadExt;
 use tokio::net::unix::pipe::Receiver;
 
-/// A process that has left the group could keep the pipe open forever.
+/// A process of another user, which cannot be killed, could keep the pipe open forever.
 const DRAINED_WITHIN: Duration = Duration::from_millis(200);
 
 /// How a program ended.
@@ -29,17 +28,8 @@ pub struct ProgramEnd {
     pub output: Vec<u8>,
 }
 
-/// Dropping this kills the whole process group, also if the caller stops waiting.
-struct ProcessGroup(ChildProcess);
-
-impl Drop for ProcessGroup {
-    fn drop(&mut self) {
-        self.0.destroy_group();
-    }
-}
-
 /// Runs a program with `input` on its standard input, for `within` at most. Keeps the first `keep` bytes of
-/// its output. However the program ends, no process of its group is left.
+/// its output. However the program ends, none of its descendants is left.
 ///
 /// # Errors
 /// The program could not be started.
@@ -53,15 +43,15 @@ pub async fn run_program(
     command.stdout(writer.try_clone()?).stderr(writer);
     let started = blocking(move || {
         let stdin = Stdio::from(in_memory(&input)?);
-        ChildProcess::spawn_fed(command, stdin, Signal::KILL).map(ProcessGroup)
+        ChildProcess::spawn_with_descendants(command, stdin)
     });
-    let mut group = started.await?;
+    let mut child = started.await?;
     let kept = Arc::new(Mutex::new(Vec::new()));
     let reader = Receiver::from_owned_fd(reader.into())?;
     let reading = spawn(drain(reader, kept.clone(), keep));
-    let in_time = poll_until(within, || group.0.is_over()).await;
-    group.0.destroy_group();
-    let ended = group.0.ended();
+    let in_time = poll_until(within, || child.is_over()).await;
+    child.destroy();
+    let ended = child.ended();
     let status = if in_time { ended } else { None };
     let stop = reading.abort_handle();
     if tokio::time::timeout(DRAINED_WITHIN, reading).await.is_err() {

@@ -1,7 +1,6 @@
 //! Runs a command of the operator against one server of the sandbox.
 
 use crate::sandbox::OPERATORS_FOLDER;
-use rustix::process::Signal;
 use std::ffi::OsString;
 use std::io::{self, Read, Seek, SeekFrom};
 use std::os::unix::fs::symlink;
@@ -44,7 +43,7 @@ impl Script<'_> {
         }
         let mut shell = self.shell(home.path());
         shell.args(["-c", command]).stdout(Stdio::null()).stderr(errors.try_clone()?);
-        let mut child = ChildProcess::spawn(shell, Signal::KILL)?;
+        let mut child = ChildProcess::spawn_with_descendants(shell, Stdio::null())?;
         poll_until(WITHIN, || child.ended().is_some()).await;
         let code =
             child.ended().and_then(|status| status.code().or(status.signal().map(|signal| 128 + signal)));

@@ -2,11 +2,10 @@
 
 use crate::log_errors::last_errors;
 use crate::redact::Redactor;
-use rustix::process::Signal;
 use std::fs::File;
 use std::io::{Read, Seek, SeekFrom};
 use std::path::{Path, PathBuf};
-use std::process::{Command, ExitStatus};
+use std::process::{Command, ExitStatus, Stdio};
 use vaultquake_cluster::machine::ports::ReservedPort;
 use vaultquake_cluster::machine::{ChildProcess, describe};
 use vaultquake_model::Program;
@@ -42,7 +41,7 @@ impl Process {
     ) -> Result<Self> {
         let log = File::options().create(true).append(true).open(folder.join(LOG))?;
         command.stdout(log.try_clone()?).stderr(log);
-        let child = ChildProcess::spawn(command, Signal::KILL)?;
+        let child = ChildProcess::spawn_with_descendants(command, Stdio::null())?;
         Ok(Self { child, folder: folder.to_owned(), redactor, _ports: ports })
     }
 
@@ -52,10 +51,6 @@ impl Process {
     }
 
     pub fn exit_status(&mut self) -> Option<ExitStatus> {
-        if !self.child.is_over() {
-            return None;
-        }
-        self.child.destroy_group();
         self.child.ended()
     }
 
@@ -81,11 +76,5 @@ impl Process {
         });
         let errors = last_errors(&String::from_utf8_lossy(&tail));
         self.redactor.as_ref().map(|redactor| redactor.clean(&errors)).unwrap_or_default()
-    }
-}
-
-impl Drop for Process {
-    fn drop(&mut self) {
-        self.child.destroy_group();
     }
 }
