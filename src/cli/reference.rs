@@ -17,7 +17,7 @@ const EXIT_CODES: &str = "\
 | 0 | pass |
 | 1 | an objective or invariant failed, or a check found a problem |
 | 2 | inconclusive, or nothing was judged |
-| 3 | the setup or Vaultquake itself failed, or a scenario was skipped under `--deny-skips` |
+| 3 | the setup or Vaultquake itself failed, the output could not be written, or a scenario was skipped under `--deny-skips` |
 | 64 | invalid arguments or an invalid file |
 | 130 | interrupted, after healing and reporting; a second Ctrl-C ends the run at once |
 ";

@@ -20,4 +20,5 @@ mod server_config;
 mod server_provision;
 mod shipped;
 mod traffic_command;
+mod unwritten_output;
 mod validate_command;

@@ -40,10 +40,14 @@ pub fn main(dispatch: fn(Command) -> Exit) -> ExitCode {
         matches.as_ref().ok().and_then(|matches| matches.subcommand_name()).unwrap_or_default().to_owned();
     let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
         Ok(cli) => cli,
-        Err(error) => {
+        Err(error) if error.use_stderr() => {
             let _ = error.print();
-            // `--help` and `--version` are not errors.
-            return if error.use_stderr() { Exit::Usage } else { Exit::Pass }.into();
+            return Exit::Usage.into();
+        }
+        // `--help` and `--version` are not errors.
+        Err(text) => {
+            terminal::note_written(text.print());
+            return terminal::exit_unless_output_was_lost(Exit::Pass).into();
         }
     };
     logging::init(cli.verbose);
@@ -54,5 +58,5 @@ pub fn main(dispatch: fn(Command) -> Exit) -> ExitCode {
         errln!("vaultquake: this is a bug in Vaultquake, not a finding about the server");
         Exit::Trouble
     });
-    exit.into()
+    terminal::exit_unless_output_was_lost(exit).into()
 }

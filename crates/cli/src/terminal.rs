@@ -3,9 +3,10 @@
 use super::signals;
 use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use std::io::{self, IsTerminal, Write};
-use std::sync::Mutex;
+use std::sync::{Mutex, OnceLock};
 use std::time::Duration;
-use vaultquake_driver::frontend::{Frontend, Output, PhaseBar};
+use vaultquake_driver::exit::Exit;
+use vaultquake_driver::frontend::{Frontend, Output, PhaseBar, errln};
 
 pub struct Terminal {
     bars: Option<MultiProgress>,
@@ -20,19 +21,38 @@ impl Terminal {
     }
 }
 
-/// `vaultquake … | head` must neither panic nor end a run, and a closed stream leaves no place to report the
-/// error.
-fn write(mut stream: impl Write, text: &str) {
-    let _ = stream.write_all(text.as_bytes());
+/// The first error in writing to standard output.
+static LOST_OUTPUT: OnceLock<io::Error> = OnceLock::new();
+
+/// Notes the result of a write to standard output. A command goes on after an error, because a run must still
+/// clean up. A closed pipe is no error: in `vaultquake … | head`, the reader has all that it wants.
+pub fn note_written(result: io::Result<()>) {
+    if let Err(error) = result
+        && error.kind() != io::ErrorKind::BrokenPipe
+    {
+        let _ = LOST_OUTPUT.set(error);
+    }
+}
+
+/// The exit code of a command that has ended with `exit`. Whoever reads an incomplete output must not take it
+/// for a result.
+pub fn exit_unless_output_was_lost(exit: Exit) -> Exit {
+    note_written(io::stdout().flush());
+    let Some(error) = LOST_OUTPUT.get() else { return exit };
+    errln!(
+        "vaultquake: cannot write to standard output: {error}; the output is incomplete, so do not use it"
+    );
+    Exit::worst([exit, Exit::Trouble])
 }
 
 impl Frontend for Terminal {
     fn stdout(&self, text: &str) {
-        write(io::stdout().lock(), text);
+        note_written(io::stdout().write_all(text.as_bytes()));
     }
 
     fn stderr(&self, line: &str) {
-        write(io::stderr().lock(), &format!("{line}\n"));
+        // There is no other place to which this error could be reported.
+        let _ = io::stderr().write_all(format!("{line}\n").as_bytes());
     }
 
     fn block(&self, print: Box<dyn FnOnce() + '_>) {
@@ -104,15 +124,5 @@ impl Drop for Bar {
     fn drop(&mut self) {
         self.bar.finish_and_clear();
         self.bars.remove(&self.bar);
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn a_closed_pipe_causes_no_panic() {
-        let (reader, writer) = std::io::pipe().unwrap();
-        drop(reader);
-        super::write(writer, "nobody reads this");
     }
 }
