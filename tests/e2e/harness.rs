@@ -115,6 +115,13 @@ pub fn signal(pid: u32, name: &str) {
     assert!(sent.success(), "{name} could not be sent to {pid}");
 }
 
+/// Kills the watchdog of a run, as the end of a whole CI job would.
+pub fn kill_watchdog(folder: &RunFolder) {
+    let watchdogs = processes_with(&format!(" watchdog {}", folder.root().canonicalize().unwrap().display()));
+    assert_eq!(watchdogs.len(), 1, "{watchdogs:?}");
+    signal(watchdogs[0].0, "KILL");
+}
+
 /// A running program. Dropping it kills it.
 pub struct Running {
     child: Child,

@@ -1,5 +1,6 @@
 //! `conform --addr`: connects to a server that is already running.
 
+use crate::column::Column;
 use vaultquake_client::{Client, Endpoint, explain_unreachable};
 use vaultquake_cluster::backend::attach::product_of;
 use vaultquake_conformance::SubjectChoice;
@@ -7,7 +8,8 @@ use vaultquake_driver::attach::connection::{Connection, Options, variable_of_thi
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::ConformOptions;
 use vaultquake_input::shown;
-use vaultquake_model::Server;
+use vaultquake_model::{AttachNode, NodeId, Server};
+use vaultquake_run::watchdog::AttachRecord;
 
 /// An existing server reports its own version.
 pub async fn connect(
@@ -15,7 +17,7 @@ pub async fn connect(
     addr: &str,
     token_file: &std::path::Path,
     progress: &mut dyn FnMut(&str),
-) -> Result<(SubjectChoice, Server), CommandError> {
+) -> Result<Column, CommandError> {
     let given = Options::given(&options.addr, &options.ca_cert, &options.token_file);
     // The cases run in the root namespace.
     let variable =
@@ -41,7 +43,15 @@ pub async fn connect(
     let (product, version) = product.split_once('@').unwrap_or((product, reported));
     let server = Server { product: product.to_owned(), version: version.to_owned() };
     let destructive = options.allow_disturbing;
-    Ok((SubjectChoice::Address { endpoint, token, destructive }, server))
+    let here = std::env::current_dir().map_err(CommandError::setup)?;
+    let node = AttachNode { id: NodeId::new("n1"), api_addr: endpoint.url.clone(), ..AttachNode::default() };
+    let record = AttachRecord {
+        file: connection.into_attach_file(vec![node]).absolute_from(&here),
+        hooks_in: here,
+        cluster_id: health.body["cluster_id"].as_str().map(str::to_owned),
+    };
+    let choice = SubjectChoice::Address { endpoint, token, destructive };
+    Ok(Column { choice: Some(choice), server, record: Some(record) })
 }
 
 /// A standby may respond to reads with older data than was just written, so requests go to the active node.

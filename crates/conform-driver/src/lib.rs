@@ -2,10 +2,12 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod column;
 mod existing_server;
 mod explore;
 mod service;
 
+use column::Column;
 use std::sync::Arc;
 use std::time::Instant;
 use vaultquake_cluster::machine::{self, FileLock};
@@ -35,17 +37,11 @@ use vaultquake_model::{
 use vaultquake_report as report;
 use vaultquake_run::folder_secrets::mask_logs;
 use vaultquake_run::runner::{BackendChoice, Stop};
+use vaultquake_run::watchdog;
 use vaultquake_scenario::find_blueprint;
 
 /// The blueprint for topology, TLS and audit devices. Each case sets up its own engines and policies.
 const BLUEPRINT: &str = "alphapulse";
-
-/// One column of the report.
-struct Column {
-    /// `None` if only a service was named, without its cluster.
-    choice: Option<SubjectChoice>,
-    server: Server,
-}
 
 pub fn conform(args: &ConformOptions) -> Exit {
     if args.exploration.explore {
@@ -100,13 +96,30 @@ fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Resu
     let mut servers = Vec::new();
     let mut proofs = Vec::new();
     let several = columns.len() > 1;
+    let whole = folder.clone();
     for (number, column) in columns.into_iter().enumerate() {
         let at =
             if several { folder.root().join(format!("server-{}", number + 1)) } else { folder.root().into() };
         let folder = RunFolder::make(at).map_err(CommandError::setup)?;
         let part =
             terminal.part(several.then(|| format!("{} {}", column.server.product, column.server.version)));
+        let is_existing = column.record.is_some();
+        column.record.iter().try_for_each(|record| record.write(&folder)).map_err(CommandError::setup)?;
+        // Containers, and mounts on an existing server, would outlive a kill of this process.
+        let watchdog = if is_existing || args.backend == Backend::Docker {
+            let program = machine::own_program().map_err(CommandError::setup)?;
+            Some(watchdog::spawn(&program, &whole).map_err(CommandError::setup)?)
+        } else {
+            None
+        };
         let outcome = runtime.block_on(request.column(column, &folder, &part, &stop));
+        // After an error the watchdog is not released, and so tries to remove what is left.
+        if outcome.is_ok() {
+            if is_existing {
+                watchdog::note_undone(&folder).map_err(CommandError::setup)?;
+            }
+            watchdog.into_iter().for_each(watchdog::Watchdog::release);
+        }
         args.service.config_service_command.iter().for_each(|line| folder.mask().add_command(line));
         mask_logs(&folder);
         finish_folder(&folder).map_err(CommandError::setup)?;
@@ -228,20 +241,18 @@ fn columns(
     progress: &mut dyn FnMut(&str),
 ) -> Result<Vec<Column>, CommandError> {
     if let (Some(addr), Some(token_file)) = (&args.addr, &args.token_file) {
-        let (choice, server) =
-            runtime.block_on(existing_server::connect(args, addr, token_file, progress))?;
-        return Ok(vec![Column { choice: Some(choice), server }]);
+        return Ok(vec![runtime.block_on(existing_server::connect(args, addr, token_file, progress))?]);
     }
     if args.service.config_service.is_some() {
         let server = Server { product: "config-service".to_owned(), version: "unknown".to_owned() };
-        return Ok(vec![Column { choice: None, server }]);
+        return Ok(vec![Column { choice: None, server, record: None }]);
     }
     let column = |server: &String| {
         let choice = ServerChoice { server: server.clone(), allow_unpinned: args.allow_unpinned };
         if args.backend == Backend::Process {
             let binary = server_binary(&choice, progress)?;
             let server = Server { product: binary.product.to_string(), version: binary.version };
-            Ok(Column { choice: Some(SubjectChoice::Process { binary: binary.path }), server })
+            Ok(Column { choice: Some(SubjectChoice::Process { binary: binary.path }), server, record: None })
         } else {
             let subject = in_containers(&choice, progress)?;
             let BackendChoice::Docker { image, program, .. } = subject.backend else {
@@ -254,7 +265,7 @@ fn columns(
                 Some(server_binary(&choice, &mut |_| {})?.path)
             };
             let choice = SubjectChoice::Docker { image, program, binary };
-            Ok(Column { choice: Some(choice), server: subject.server })
+            Ok(Column { choice: Some(choice), server: subject.server, record: None })
         }
     };
     args.server.iter().map(column).collect()

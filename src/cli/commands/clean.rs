@@ -10,6 +10,7 @@ use vaultquake_driver::runtime::runtime;
 use vaultquake_machine_driver::cleanup::{clean_engine, clean_out, clean_run, is_run};
 use vaultquake_model::record::RunFolder;
 use vaultquake_run::cleanup::{CleanError, Cleaned, clean_cluster};
+use vaultquake_run::watchdog;
 use vaultquake_scenario::load_attach_file;
 
 pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
@@ -53,6 +54,11 @@ pub fn clean(folder: &Path, cluster: Option<&Path>) -> Exit {
             Exit::Trouble
         }
     }
+}
+
+/// The watchdog of the whole program, which also removes containers.
+pub fn after_a_kill(run: &Path) -> Exit {
+    if watchdog::wait_for_death(&RunFolder::at(run)) { clean(run, None) } else { Exit::Pass }
 }
 
 pub fn clean_stores() -> Exit {

@@ -32,6 +32,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Rehearse(args) => vaultquake_rehearsal_driver::rehearse(&args),
         Command::Clean { stores: true, .. } => clean::clean_stores(),
         Command::Clean { folder, cluster, .. } => clean::clean(&folder, cluster.as_deref()),
+        Command::Watchdog { run } => clean::after_a_kill(&run),
         Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
         Command::Sandbox { container: true, .. } => runner_container::serve(),
         Command::Sandbox { inside, sweep, .. } => {

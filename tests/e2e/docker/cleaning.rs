@@ -2,7 +2,7 @@
 //! else.
 
 use super::fixture::{Theirs, block_on, everything, image, of_run};
-use crate::harness::{Running, long_kill, place, signal, vaultquake};
+use crate::harness::{Running, kill_watchdog, long_kill, place, signal, vaultquake, wait_for};
 use std::fs;
 use std::path::Path;
 use std::time::Duration;
@@ -41,6 +41,14 @@ pub fn sigint_leaves_nothing(_: &ServerBinary) {
     assert!(log.contains("server configuration:"), "{log}");
 }
 
+pub fn sigkill_leaves_nothing(_: &ServerBinary) {
+    let (run, _, run_id) = in_the_fault_phase(&place("watched"));
+    signal(run.pid(), "KILL");
+    wait_for("the removal of the containers", HEALED_WITHIN, || {
+        block_on(of_run(&run_id)).is_empty().then_some(())
+    });
+}
+
 pub fn sigkill_leaves_what_clean_removes(binary: &ServerBinary) {
     let runtime = tokio::runtime::Runtime::new().unwrap();
     // The name looks like one of Vaultquake's.
@@ -57,9 +65,10 @@ pub fn sigkill_leaves_what_clean_removes(binary: &ServerBinary) {
     );
     assert_eq!(of_run().len(), 4, "a living run keeps what it has");
 
+    kill_watchdog(&folder);
     signal(run.pid(), "KILL");
     assert_eq!(run.end(Duration::from_secs(5)).signal, Some(9));
-    assert_eq!(of_run().len(), 4, "containers do not end with the harness");
+    assert_eq!(of_run().len(), 4, "containers do not end by themselves");
     let output = clean(&crate::harness::place("clean-dead"), folder.root());
     assert!(output.contains(&format!("container vq-{run_id}-n1")), "{output}");
     assert_eq!(of_run(), [""; 0]);

@@ -32,7 +32,7 @@ pub fn run_all(group: &mut Group) {
     // The tests use the same engine, and runs wait for the machine anyway.
     group.prefer_threads(1);
     type Test = (&'static str, fn(&ServerBinary));
-    let anybody: [Test; 13] = [
+    let anybody: [Test; 14] = [
         ("image::has_the_same_id_whenever_it_is_made", image::has_the_same_id_whenever_it_is_made),
         ("image::starts_a_server_that_answers", image::starts_a_server_that_answers),
         ("image::says_by_name_which_server_it_holds", image::says_by_name_which_server_it_holds),
@@ -45,6 +45,7 @@ pub fn run_all(group: &mut Group) {
         ("refused::an_image_that_cannot_be_had", refused::an_image_that_cannot_be_had),
         ("refused::an_engine_that_does_not_answer", refused::an_engine_that_does_not_answer),
         ("cleaning::sigint_leaves_nothing", cleaning::sigint_leaves_nothing),
+        ("cleaning::sigkill_leaves_nothing", cleaning::sigkill_leaves_nothing),
         ("cleaning::sigkill_leaves_what_clean_removes", cleaning::sigkill_leaves_what_clean_removes),
     ];
     let root: [Test; 2] = [

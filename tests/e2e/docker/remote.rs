@@ -155,6 +155,7 @@ fn signals_leave_nothing_that_clean_does_not_remove(engine: &RemoteEngine) {
     let has_load = || !engine.docker("ps --quiet --filter name=runner").is_empty();
     assert!(clean().contains("nothing was left") && has_load());
     let folder = run.folder();
+    crate::harness::kill_watchdog(&folder);
     signal(run.pid(), "KILL");
     run.end(RUN_WITHIN);
     let on_another_engine = vaultquake().arg("clean").arg(folder.root()).output().unwrap();

@@ -6,7 +6,7 @@ use std::io::BufReader;
 use std::time::Duration;
 use tokio::time::timeout;
 use vaultquake_cluster::machine::folder_archive::unpack;
-use vaultquake_cluster::machine::{FileLock, random_run_id};
+use vaultquake_cluster::machine::{FileLock, own_program, random_run_id};
 use vaultquake_docker::backend::licence_variable;
 use vaultquake_docker::engine::{Engine, MadeList, Owner, RunnerContainer, RunnerContext, made_file};
 use vaultquake_driver::run_end::End;
@@ -15,14 +15,23 @@ use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_run::runner::{BackendChoice, Progress, RunError, RunRequest, Stop};
+use vaultquake_run::watchdog;
 
 const ARGUMENTS: [&str; 2] = ["sandbox", "--container"];
 const LAST_WORDS_WITHIN: Duration = Duration::from_secs(2);
 
 /// Runs a scenario whose nodes are containers, in a runner container if the nodes need one.
 pub fn run_beside_nodes(pending: PendingRun<'_>) -> Result<(), RunError> {
-    let stop = pending.stop;
+    // Containers do not end with this process, so a watchdog removes them if it is killed.
+    let watch = || -> Result<_> { Ok(watchdog::spawn(&own_program()?, pending.folder)?) };
+    let watchdog = watch().map_err(|reason| RunError::SetUp(reason.into()))?;
+    let ended = run_watched(pending);
+    watchdog.release();
+    ended
+}
 
+fn run_watched(pending: PendingRun<'_>) -> Result<(), RunError> {
+    let stop = pending.stop;
     let failed = |reason: Error| RunError::SetUp(reason.into());
     let runtime = runtime().map_err(|error| failed(error.into()))?;
     let (engine, reason) = runtime

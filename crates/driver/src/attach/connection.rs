@@ -7,6 +7,7 @@ use reqwest::Url;
 use std::path::{Path, PathBuf};
 use vaultquake_client::{Endpoint, EndpointError, ProxySettings, TlsMaterial, explain_unreachable};
 use vaultquake_input::{kind_of, read_token, shown};
+use vaultquake_model::{AttachFile, AttachNode, HeaderText};
 
 /// Where Linux distributions keep the certificates of public authorities.
 const SYSTEM_CAS: [&str; 4] = [
@@ -183,6 +184,23 @@ impl Connection {
     /// Another address of the same cluster.
     pub fn endpoint_at(&self, url: &str) -> Result<Endpoint, EndpointError> {
         self.tls.endpoint(&self.proxies, url)
+    }
+
+    /// Describes these nodes as an attach file would, with the settings and the token of this connection.
+    pub fn into_attach_file(self, nodes: Vec<AttachNode>) -> AttachFile {
+        let (client_cert, client_key) = self.tls.identity.unzip();
+        AttachFile {
+            nodes,
+            ca_cert: self.tls.ca_cert,
+            client_cert,
+            client_key,
+            tls_server_name: self.tls.server_name,
+            namespace: self.namespace,
+            token: self.token.map(HeaderText),
+            use_proxy: true,
+            tls_skip_verify: self.tls.skip_verify,
+            ..AttachFile::default()
+        }
     }
 }
 

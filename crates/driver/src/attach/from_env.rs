@@ -40,20 +40,8 @@ async fn described(
         notify(&format!("{api_addr} is no node's own address, so it is measured as a load balancer too"));
         AttachService { id: Route::BALANCER.to_owned(), api_addr }
     });
-    let (client_cert, client_key) = connection.tls.identity.unzip();
-    Ok(AttachFile {
-        nodes: nodes.into_iter().map(measured).collect(),
-        services: service.into_iter().collect(),
-        ca_cert: connection.tls.ca_cert,
-        client_cert,
-        client_key,
-        tls_server_name: connection.tls.server_name,
-        namespace: connection.namespace,
-        token: Some(HeaderText(token)),
-        use_proxy: true,
-        tls_skip_verify: connection.tls.skip_verify,
-        ..AttachFile::default()
-    })
+    let file = connection.into_attach_file(nodes.into_iter().map(measured).collect());
+    Ok(AttachFile { services: service.into_iter().collect(), token: Some(HeaderText(token)), ..file })
 }
 
 fn measured(found: DiscoveredNode) -> AttachNode {

@@ -90,9 +90,11 @@ pub async fn clean_run(
         }
     }
     // `conform` has one folder for each server that it compares.
-    for holder in find_run_folders(folder.root()).iter().chain([folder]) {
-        clean_secrets(holder, &mut cleaned);
+    for server in find_run_folders(folder.root()) {
+        clean_made(&server, &mut cleaned).await;
+        clean_secrets(&server, &mut cleaned);
     }
+    clean_secrets(folder, &mut cleaned);
     Ok(cleaned)
 }
 

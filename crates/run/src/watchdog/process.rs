@@ -21,7 +21,7 @@ const ENDS_WITHIN: Duration = Duration::from_secs(5);
 const LOOK_EVERY: Duration = Duration::from_millis(5);
 
 #[derive(Debug, thiserror::Error)]
-#[error("cannot start the watchdog {}: {source}; without one an attached cluster is not touched", exe.display())]
+#[error("cannot start the watchdog {}: {source}; without one, nothing would clean up if Vaultquake were killed", exe.display())]
 pub struct WatchdogError {
     exe: PathBuf,
     source: io::Error,
@@ -94,16 +94,27 @@ pub fn wait_for_other_cleaners(folder: &RunFolder) -> Option<File> {
     File::open(folder.private()).ok().filter(|private| private.lock().is_ok())
 }
 
-/// The hidden subcommand `watchdog <run folder>`. Exits with 0 when nothing is left to undo.
-pub fn main(run_folder: &Path) -> ExitCode {
+/// Waits in the watchdog until the harness has ended. Returns whether it ended without cleaning up.
+pub fn wait_for_death(folder: &RunFolder) -> bool {
     let mut last = Vec::new();
     // An error ends the wait as the end of the harness does, because an unnecessary check is better than a
     // missing one.
     let _ = io::stdin().read_to_end(&mut last);
-    if last.last() == Some(&ORDERLY) {
+    let has_died = last.last() != Some(&ORDERLY);
+    if has_died {
+        // The kernel may close the pipe of a dying process before it frees the lock.
+        let _turn = wait_for_other_cleaners(folder);
+        let _ = FileLock::acquire(&folder.lock(), LOCK_WITHIN, &mut |_| {});
+    }
+    has_died
+}
+
+/// The hidden subcommand `watchdog <run folder>`. Exits with 0 when nothing is left to undo.
+pub fn main(run_folder: &Path) -> ExitCode {
+    let folder = RunFolder::at(run_folder);
+    if !wait_for_death(&folder) {
         return ExitCode::SUCCESS;
     }
-    let folder = RunFolder::at(run_folder);
     let mut say = {
         let mut log = open_log(&folder).ok();
         move |text: &str| {

@@ -15,7 +15,7 @@ use vaultquake_cluster::bootstrap::{
     CreatedResource, ResourceLog, join, joins_by_itself, made_file, remove, unseal,
 };
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::record::RunFolder;
+use vaultquake_model::record::{RunFolder, STATE_POINTER};
 use vaultquake_model::{AttachFile, NodeId, bail};
 
 /// What is needed to undo changes on a cluster later. It can contain the user's token, so it is
@@ -125,7 +125,9 @@ async fn try_undo(folder: &RunFolder, log: &mut UndoLog<'_>) -> Result<()> {
     let private = folder.private();
     let open = open_intents(&intents_file(&private))?;
     let made: Vec<CreatedResource> = ResourceLog::read(&made_file(&private))?;
-    if open.is_empty() && made.is_empty() {
+    // `conform` also lists what it creates on a cluster of its own, which has ended with it.
+    let is_attached = intents_file(&private).exists() || private.join(STATE_POINTER).exists();
+    if open.is_empty() && made.is_empty() || !is_attached {
         return Ok(());
     }
     let record = AttachRecord::read(folder)?.ok_or_else(|| {
@@ -165,12 +167,21 @@ async fn try_undo(folder: &RunFolder, log: &mut UndoLog<'_>) -> Result<()> {
     }
     remove_created(&cluster, &made, log).await?;
     if log.report.trouble.is_empty() {
-        // The list is no longer needed. It is renamed, so that there is a record of it.
-        let from = made_file(&private);
-        let to = private.join("made.removed.jsonl");
-        std::fs::rename(&from, to).explain(|error| format!("cannot rename {}: {error}", from.display()))?;
+        close_list(folder)?;
     }
     Ok(())
+}
+
+/// Records that a command has itself removed everything that it created.
+pub fn note_undone(folder: &RunFolder) -> Result<()> {
+    close_list(folder).and_then(|()| AttachRecord::remove(folder))
+}
+
+/// The list of created objects is renamed, so that there is a record of it.
+fn close_list(folder: &RunFolder) -> Result<()> {
+    let from = made_file(&folder.private());
+    let to = from.with_extension("removed.jsonl");
+    std::fs::rename(&from, to).explain(|error| format!("cannot rename {}: {error}", from.display()))
 }
 
 async fn heal_all(cluster: &AttachCluster, open: Vec<OpenIntent>, log: &mut UndoLog<'_>) {
