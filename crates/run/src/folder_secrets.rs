@@ -69,6 +69,13 @@ fn try_mask_logs(folder: &RunFolder) -> io::Result<()> {
             mask_file(&path, mask)?;
         }
     }
+    // The judge reads the servers' logs, so they change only if a server has written tokens to them.
+    for entry in fs::read_dir(folder.logs())? {
+        let log = entry?.path();
+        if log.is_file() && !is_free_of_tokens(&log) {
+            mask_file(&log, mask)?;
+        }
+    }
     fs::write(private.join(LOGS_MASKED), "")
 }
 
@@ -76,6 +83,7 @@ fn try_mask_logs(folder: &RunFolder) -> io::Result<()> {
 fn mask_file(path: &Path, mask: &Mask) -> io::Result<()> {
     let masked = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(path))?;
     mask.copy(BufReader::new(File::open(path)?), BufWriter::new(masked.as_file()))?;
+    fs::set_permissions(&masked, fs::metadata(path)?.permissions())?;
     masked.persist(path).map(drop).map_err(|failed| failed.error)
 }
 
@@ -134,7 +142,7 @@ impl Facts {
             _ if self.has_copy => Fate::Moves,
             // A store is encrypted, and its keys are removed.
             Some("data") => Fate::Stays,
-            Some("audit") if is_hashed(path) => Fate::Stays,
+            Some("audit") if is_free_of_tokens(path) => Fate::Stays,
             Some("audit") => Fate::Moves,
             _ if is_log(file) && self.are_logs_masked => Fate::Stays,
             _ if about.len() == 0 => Fate::IsRemoved,
@@ -160,14 +168,16 @@ fn is_log(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     match node_part(file) {
         Some("server.hcl") => true,
-        Some("data" | "audit") => false,
+        Some("audit") => false,
+        // A store has a write-ahead log.
+        _ if file.iter().any(|folder| folder == "data") => false,
         _ => name == "log" || name.starts_with("log-") || name.ends_with(".log"),
     }
 }
 
-/// An audit device with `log_raw` writes tokens and secrets as they are.
-fn is_hashed(audit_file: &Path) -> bool {
-    let found = Search::new(&[], &[]).and_then(|search| search.run(File::open(audit_file)?, &|| false));
+/// An audit device with `log_raw` writes tokens and secrets as they are, to its file or to the server's log.
+fn is_free_of_tokens(path: &Path) -> bool {
+    let found = Search::new(&[], &[]).and_then(|search| search.run(File::open(path)?, &|| false));
     found.is_ok_and(|found| found.tokens().is_none())
 }
 
