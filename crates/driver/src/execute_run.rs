@@ -321,8 +321,12 @@ mod tests {
             RunOptions { backend, cluster, repeat: 3, out: "/pod".into(), ..RunOptions::default() };
         options.kube.place.context = Some("test".into());
         options.kube.remarks = vec!["a remark".into()];
+        options.kube.lose_node = Some("ipmitool -P hush power off".into());
         let command = repeat_command(&options, Path::new("a.yaml"), 7);
-        assert_eq!(command, "vaultquake run a.yaml --seed 7 --backend kubernetes --context test");
+        assert_eq!(
+            command,
+            "vaultquake run a.yaml --seed 7 --backend kubernetes --context test --lose-node COMMAND"
+        );
     }
 
     #[test]

@@ -11,6 +11,7 @@ use vaultquake_kubernetes::hook::{node_under, permit};
 use vaultquake_kubernetes::runner::{HOME, REQUESTS_FOLDER, RESPONSES_FOLDER};
 use vaultquake_model::bail;
 use vaultquake_model::error::{Error, Result};
+use vaultquake_model::secret_scan::Mask;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -37,7 +38,12 @@ pub async fn run_command(hook: &str, command: &str, node: &str, at_terminal: boo
         Err(_) => bail!("it took longer than {} s", within.as_secs()),
         Ok(Err(error)) => Err(error.to_string().into()),
         Ok(Ok(ended)) if ended.status.success() => Ok(()),
-        Ok(Ok(ended)) => bail!("{} {}", ended.status, String::from_utf8_lossy(&ended.stderr).trim()),
+        Ok(Ok(ended)) => {
+            let mask = Mask::default();
+            mask.add_environment();
+            mask.add_command(command);
+            bail!("{} {}", ended.status, mask.text(String::from_utf8_lossy(&ended.stderr).trim()))
+        }
     }
 }
 

@@ -162,7 +162,7 @@ fn token_in_the_environment(testbed: &Testbed, ending: Ending) -> Result<(), Fai
     };
     let long = [
         "run scenario.yaml --backend attach --out out".to_owned(),
-        format!("conform kv2 agent/auto-auth --addr {address} --ca-cert {ca} --token-file token --out out"),
+        format!("conform kv2/cas kv2/metadata --addr {address} --ca-cert {ca} --token-file token --out out"),
     ];
     // These end within a moment, so no signal could reach them in the middle. Some go on without a valid token,
     // so they fail at a closed port.

@@ -1,5 +1,6 @@
 //! The options for clusters in Kubernetes.
 
+use super::command_line::secret;
 use super::path_parser;
 use clap::{Args, ValueEnum, value_parser};
 use serde::Serialize;
@@ -64,12 +65,13 @@ pub struct KubeOptions {
     /// Let a drain evict pods of others that have emptyDir volumes, whose data is then lost
     #[arg(long, requires = "drain")]
     pub delete_emptydir_data: bool,
-    /// Shell command on this machine that ends the node {node} of Kubernetes, for `lose-host`; reports show
-    /// it, so it must contain no secret
+    /// Shell command on this machine that ends the node {node} of Kubernetes, for `lose-host`
     #[arg(long, value_name = "COMMAND", requires = "restore_node")]
+    #[serde(serialize_with = "secret")]
     pub lose_node: Option<String>,
     /// Shell command on this machine that starts that node again
     #[arg(long, value_name = "COMMAND", requires = "lose_node")]
+    #[serde(serialize_with = "secret")]
     pub restore_node: Option<String>,
     /// Image that upgrades install [default: the present one with the version of --to as its tag]
     #[arg(long, value_name = "REF")]
