@@ -73,14 +73,14 @@ runs:
 
     - name: Restore the servers
       id: restore
-      uses: actions/cache/restore@v5
+      uses: actions/cache/restore@v6
       with:
         path: ${{ steps.install.outputs.servers }}
         key: vaultquake-servers-${{ runner.arch }}
         restore-keys: vaultquake-servers-${{ runner.arch }}-
 
     - name: Restore the earlier nights
-      uses: actions/cache/restore@v5
+      uses: actions/cache/restore@v6
       with:
         path: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}
         key: vaultquake-nights:${{ steps.install.outputs.workflow }}:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
@@ -170,14 +170,14 @@ runs:
       if: always() && steps.collect.outputs.reports != ''
       # This action does not work on GitHub Enterprise Server, where it must not decide the job.
       continue-on-error: ${{ github.server_url != 'https://github.com' }}
-      uses: actions/upload-artifact@v6
+      uses: actions/upload-artifact@v7
       with:
         name: ${{ inputs.artifact }}
         path: ${{ steps.collect.outputs.reports }}
 
     - name: Save this night
       if: always() && steps.collect.outputs.nights != ''
-      uses: actions/cache/save@v5
+      uses: actions/cache/save@v6
       with:
         path: ${{ runner.temp }}/vaultquake-nights/${{ inputs.artifact }}
         key: vaultquake-nights:${{ steps.install.outputs.workflow }}:${{ github.job }}:${{ inputs.artifact }}:${{ github.run_id }}-${{ github.run_attempt }}
@@ -186,7 +186,7 @@ runs:
       if: >-
         always() && steps.collect.outputs.servers != '' &&
         !endsWith(steps.restore.outputs.cache-matched-key, steps.collect.outputs.servers)
-      uses: actions/cache/save@v5
+      uses: actions/cache/save@v6
       with:
         path: ${{ steps.install.outputs.servers }}
         key: vaultquake-servers-${{ runner.arch }}-${{ steps.collect.outputs.servers }}

@@ -21,7 +21,7 @@ jobs:
       name: github-pages
       url: ${{ steps.pages.outputs.page_url }}
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - run: cargo install --locked mdbook@0.5.2
       - run: mdbook build
       - uses: actions/upload-pages-artifact@v5

@@ -14,7 +14,7 @@ jobs:
   run:
     runs-on: ubuntu-24.04
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           persist-credentials: false
       - uses: mamba-org/setup-micromamba@v3
@@ -23,7 +23,7 @@ jobs:
       - name: Install the balancer and the firewall of the nightly scenarios
         if: inputs.script == 'nightly'
         run: .ci/install haproxy nftables
-      - uses: actions/cache/restore@v5
+      - uses: actions/cache/restore@v6
         if: inputs.script == 'nightly'
         with:
           path: reports/nightly/nights.json
@@ -36,7 +36,7 @@ jobs:
           SCRIPT: ${{ inputs.script }}
           PART: ${{ inputs.part }}
         run: sudo env "PATH=$PATH" "RUSTUP_HOME=$HOME/.rustup" ".ci/$SCRIPT" ${PART:+"$PART"}
-      - uses: actions/cache/save@v5
+      - uses: actions/cache/save@v6
         if: ${{ !cancelled() && inputs.script == 'nightly' }}
         with:
           path: reports/nightly/nights.json
@@ -44,7 +44,7 @@ jobs:
       - name: Pack the reports, without the nodes' data in private/
         if: ${{ !cancelled() && inputs.script != 'run' }}
         run: sudo tar --exclude=private -czf reports.tar.gz reports
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: ${{ !cancelled() && inputs.script != 'run' }}
         with:
           name: reports-${{ inputs.part || inputs.script }}

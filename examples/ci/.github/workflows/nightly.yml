@@ -18,7 +18,7 @@ jobs:
     # The suite ends within an hour.
     timeout-minutes: 75
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           # With `--like`, a night compares your files with those of an earlier commit.
           fetch-depth: 0

@@ -18,7 +18,7 @@ jobs:
       matrix:
         shard: [1, 2, 3, 4, 5, 6]
     steps:
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       # Replace OWNER/REPOSITORY with the repository of Vaultquake, here and below.
       - name: Run the shard
         uses: OWNER/REPOSITORY@v0.1.0
@@ -33,7 +33,7 @@ jobs:
     if: always()
     runs-on: ubuntu-latest
     steps:
-      - uses: actions/download-artifact@v7
+      - uses: actions/download-artifact@v8
         with:
           pattern: shard-*
           path: shards
@@ -45,7 +45,7 @@ jobs:
       - name: Show the summary
         if: always()
         run: cat shards/summary.md >> "$GITHUB_STEP_SUMMARY"
-      - uses: actions/upload-artifact@v6
+      - uses: actions/upload-artifact@v7
         if: always()
         with:
           name: all-shards
