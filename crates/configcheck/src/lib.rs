@@ -46,6 +46,10 @@ use trial::Judged;
 use vaultquake_input::{ConfigFile, ConfigText, Hcl};
 use vaultquake_model::Verdict;
 
+/// The findings that say what a release lacks or refuses.
+const FROM_TABLES: [Code; 5] =
+    [Code::Misplaced, Code::UnknownOption, Code::UnsupportedOption, Code::UnsupportedType, Code::BadValue];
+
 /// Applies every rule to the files of one server, given in the order in which it reads them.
 pub fn check(files: &[ConfigFile], release: &Release) -> Checked {
     apply_rules(&Config::new(files, release, Surroundings::default()))
@@ -55,6 +59,8 @@ fn apply_rules(config: &Config) -> Checked {
     let mut checked = Checked::default();
     checked.unknown.extend(config.release.caveat());
     rules::ALL.iter().for_each(|rule| rule(config, &mut checked));
+    let of_tables = checked.findings.iter_mut().filter(|finding| FROM_TABLES.contains(&finding.code));
+    of_tables.for_each(|finding| config.release.qualify(finding));
     checked.findings.sort_by(|a, b| (a.severity, &a.location).cmp(&(b.severity, &b.location)));
     checked
 }

@@ -4,6 +4,8 @@
 use crate::release::Release;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
+use vaultquake_input::Hcl;
+use vaultquake_model::Product;
 use {ForNodes::*, Section::*, Servers::*, ValueKind::*};
 
 /// A kind of block.
@@ -70,8 +72,10 @@ pub enum Servers {
     OpenBao,
     /// The version is the last that is known to lack it.
     VaultAfter([u64; 3]),
-    OpenBaoAfter([u64; 3]),
+    /// The version is the first that has it.
+    OpenBaoSince([u64; 3]),
     /// The version is the first that lacks it.
+    VaultBefore([u64; 3]),
     OpenBaoBefore([u64; 3]),
 }
 
@@ -82,7 +86,8 @@ impl Servers {
             Vault => release.is_vault(),
             OpenBao => !release.is_vault(),
             VaultAfter(last) => release.is_vault() && release.version.numbers > last,
-            OpenBaoAfter(last) => !release.is_vault() && release.version.numbers > last,
+            OpenBaoSince(first) => release.is_since(Product::OpenBao, first),
+            VaultBefore(first) => release.is_vault() && release.version.numbers < first,
             OpenBaoBefore(first) => !release.is_vault() && release.version.numbers < first,
         }
     }
@@ -159,6 +164,18 @@ pub fn find(section: Section, key: &str, release: &Release) -> Option<Known> {
     })
 }
 
+/// Whether this option of a listener may make the server load a renewed certificate without a signal.
+pub fn may_reload_certificate(key: &str, value: &Hcl, release: &Release) -> bool {
+    let newest = Release::newest_known(release.product);
+    let is_read =
+        find(Listener, key, if release.may_have_later_options() { &newest } else { release }).is_some();
+    match key {
+        "tls_auto_reload" => is_read && (value.flag() == Some(true) || value.is_template()),
+        "tls_reload_interval" => is_read && value.seconds().is_none_or(|seconds| seconds > 0.0),
+        _ => !is_read && release.is_newer_than_known() && key.starts_with("tls_"),
+    }
+}
+
 /// The types that a stanza can have in this release, without plugins.
 pub fn types(stanza: &str, release: &Release) -> Vec<&'static str> {
     let rows = TYPES.iter().filter(|(name, servers, _)| *name == stanza && servers.include(release));
@@ -172,7 +189,7 @@ const TYPES: &[(&str, Servers, &str)] = &[
         azure cassandra cockroachdb couchdb couchdb_transactional dynamodb etcd foundationdb gcs manta mssql mysql oci s3 \
         spanner swift zookeeper"),
     ("storage", OpenBaoBefore([2, 7, 0]), "file"),
-    ("storage", OpenBaoAfter([2, 6, 2]), "pebbledb"),
+    ("storage", OpenBaoSince([2, 7, 0]), "pebbledb"),
     ("listener", Both, "tcp unix"),
     ("seal", Both, "shamir transit"),
     ("seal", Vault, "aead alicloudkms awskms azurekeyvault gcpckms ocikms"),
@@ -223,7 +240,7 @@ const OPTIONS: &[(Section, Servers, ValueKind, ForNodes, &str)] = &[
     (Top, Both, Word(&["trace", "debug", "info", "warn", "error", "notice", "warning", "err"]), Keep, "log_level"),
     (Top, Both, Word(&["standard", "json"]), Keep, "log_format"),
     (Top, Vault, Any, LeaveOut(PLUGINS), "entropy"),
-    (Top, Vault, Any, LeaveOut(SERVICES), "cloud"),
+    (Top, VaultBefore([2, 2, 0]), Any, LeaveOut(SERVICES), "cloud"),
     (Top, Vault, Any, Unvetted, "experiments"),
     (Top, Vault, BareFlag, LeaveOut(FILES), "enable_post_unseal_trace"),
     (Top, Vault, Text, LeaveOut(NAMESPACE), "administrative_namespace_path"),
@@ -233,13 +250,17 @@ const OPTIONS: &[(Section, Servers, ValueKind, ForNodes, &str)] = &[
     (Top, VaultAfter([1, 19, 0]), Any, LeaveOut(FILES), "observations reporting_scan_directory"),
     (Top, VaultAfter([1, 19, 0]), Any, Keep, "remove_irrevocable_lease_after allow_audit_log_prefixing"),
     (Top, VaultAfter([1, 21, 4]), Any, Keep, "enable_unauthenticated_access"),
+    (Top, VaultAfter([2, 0, 3]), BareFlag, Keep, "deny_slash_in_templated_paths"),
+    (Top, VaultAfter([2, 1, 2]), Any, Keep, "disable_goroutine_trace_dump"),
+    (Top, VaultAfter([2, 1, 2]), Any, LeaveOut(METRICS), "ui_settings"),
+    (Top, VaultAfter([2, 1, 2]), Text, LeaveOut(NAMESPACE), "operator_namespace_path"),
     (Top, OpenBao, Any, LeaveOut(AUDIT), "audit"),
     (Top, OpenBao, Any, LeaveOut(SETUP), "initialize"),
     (Top, OpenBao, Any, LeaveOut(PLUGINS), "plugin plugin_auto_download plugin_auto_register plugin_download_behavior \
         plugin_download_max_size"),
     (Top, OpenBao, Any, Keep, "allow_audit_log_prefixing allow_unauthenticated_workflows disable_standby_reads \
         unsafe_allow_api_audit_creation unsafe_cross_namespace_identity unsafe_relative_paths"),
-    (Top, OpenBaoAfter([2, 6, 2]), Any, Keep, "disable_ssct_tokens"),
+    (Top, OpenBaoSince([2, 7, 0]), Any, Keep, "disable_ssct_tokens"),
 
     (Listener, Both, Any, Unvetted, "type purpose role custom_response_headers agent_api proxy_api"),
     (Listener, Both, Any, LookInside, "telemetry profiling inflight_requests_logging"),
@@ -266,6 +287,8 @@ const OPTIONS: &[(Section, Servers, ValueKind, ForNodes, &str)] = &[
     (Listener, VaultAfter([1, 19, 0]), Number, Keep, "max_json_array_element_count max_json_depth \
         max_json_object_entry_count max_json_string_value_length max_json_token"),
     (Listener, VaultAfter([1, 21, 4]), Any, Keep, "max_token_header_size"),
+    (Listener, VaultAfter([2, 1, 2]), Duration, Keep, "tls_reload_interval"),
+    (Listener, VaultAfter([2, 1, 2]), Any, LeaveOut(NAMESPACE), "operator_namespace_path"),
     (Listener, OpenBao, Any, Unvetted, "cors_allow_credentials"),
     (Listener, OpenBao, Any, Keep, "disable_unauthed_generate_root_endpoints disable_unauthed_rekey_endpoints \
         max_request_json_memory max_request_json_strings"),
@@ -274,11 +297,11 @@ const OPTIONS: &[(Section, Servers, ValueKind, ForNodes, &str)] = &[
         tls_acme_eab_mac_key tls_acme_email tls_acme_key_type tls_acme_test_ca_directory"),
     (Listener, OpenBao, Any, LeaveOut(PROXY), "x_forwarded_for_client_cert_decoders \
         x_forwarded_for_client_cert_keep_not_forwarded x_forwarded_for_client_cert_keep_unauthorized"),
-    (Listener, OpenBaoAfter([2, 6, 2]), Any, Unvetted, "consistency_fallback_behavior consistency_max_index_wait \
+    (Listener, OpenBaoSince([2, 7, 0]), Any, Unvetted, "consistency_fallback_behavior consistency_max_index_wait \
         consistency_missing_header_forward"),
-    (Listener, OpenBaoAfter([2, 6, 2]), Any, LeaveOut(ACME), "tls_acme_alpn_challenge_port tls_acme_challenge_host \
+    (Listener, OpenBaoSince([2, 7, 0]), Any, LeaveOut(ACME), "tls_acme_alpn_challenge_port tls_acme_challenge_host \
         tls_acme_http_challenge_port"),
-    (Listener, OpenBaoAfter([2, 6, 2]), Any, Keep, "tls_auto_reload tls_auto_reload_interval \
+    (Listener, OpenBaoSince([2, 7, 0]), Any, Keep, "tls_auto_reload tls_auto_reload_interval \
         tls_key_exchange_preferences"),
     (ListenerTelemetry, Both, Flag, Keep, "unauthenticated_metrics_access"),
     (ListenerTelemetry, OpenBao, Any, Keep, "disallow_metrics metrics_only"),

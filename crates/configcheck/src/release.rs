@@ -1,5 +1,6 @@
 //! The server that a configuration is checked for, and the releases on which the rules were tried.
 
+use crate::finding::Finding;
 use std::fmt;
 use vaultquake_model::{Product, Version, enterprise_edition};
 
@@ -7,8 +8,9 @@ use vaultquake_model::{Product, Version, enterprise_edition};
 const VAULT_TRIED: [Version; 3] =
     [Version::new([1, 19, 0]), Version::new([1, 21, 4]), Version::new([2, 0, 1])];
 const OPENBAO_TRIED: [Version; 2] = [Version::new([2, 6, 2]), Version::new([2, 7, 2])];
-/// The newest patch release that is known of each series. Vault Enterprise has these, and later ones.
-const VAULT_PATCHES: [[u64; 3]; 10] = [
+/// The newest patch release that is known of each series. Vault Enterprise has these, and later ones. The
+/// last is the newest release that our tables cover. Before you add one, bring `options.rs` up to it.
+const VAULT_PATCHES: [[u64; 3]; 12] = [
     [1, 13, 13],
     [1, 14, 10],
     [1, 15, 6],
@@ -19,15 +21,19 @@ const VAULT_PATCHES: [[u64; 3]; 10] = [
     [1, 20, 4],
     [1, 21, 4],
     [2, 0, 4],
+    [2, 1, 2],
+    [2, 2, 3],
 ];
 const OPENBAO_PATCHES: [[u64; 3]; 8] =
-    [[2, 0, 2], [2, 1, 1], [2, 2, 2], [2, 3, 2], [2, 4, 4], [2, 5, 5], [2, 6, 2], [2, 7, 2]];
+    [[2, 0, 3], [2, 1, 1], [2, 2, 2], [2, 3, 2], [2, 4, 4], [2, 5, 5], [2, 6, 6], [2, 7, 4]];
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Release {
     pub product: Product,
     pub(crate) version: Version,
     pub is_enterprise: bool,
+    /// Nobody has named the version, so the real one may be later.
+    is_assumed: bool,
 }
 
 impl Release {
@@ -45,11 +51,15 @@ impl Release {
     /// patch release, so it is the newest one that is known.
     pub fn newest_patch(product: Product, written: &str) -> Option<Self> {
         let version = Version::parse(written)?;
-        let patches: &[_] = if product == Product::Vault { &VAULT_PATCHES } else { &OPENBAO_PATCHES };
-        let mut known = patches.iter().copied().map(Version::new);
+        let mut known = patches(product).iter().copied().map(Version::new);
         let newest = known.find(|patch| version.is_series() && patch.series() == version.series());
         let version = newest.unwrap_or(Version::new(version.numbers));
-        Some(Self { product, version, is_enterprise: enterprise_edition(written).is_some() })
+        Some(Self {
+            product,
+            version,
+            is_enterprise: enterprise_edition(written).is_some(),
+            is_assumed: false,
+        })
     }
 
     /// The same release of Vault Enterprise, if something other than its version names that edition.
@@ -57,10 +67,42 @@ impl Release {
         Self { is_enterprise: self.is_enterprise || is_enterprise && self.is_vault(), ..self }
     }
 
-    /// The newest release that the rules know.
+    /// The newest release on which the rules were tried. It is assumed where no version is named.
     pub fn newest(product: Product) -> Self {
         let tried = tried(product);
-        Self { product, version: tried[tried.len() - 1], is_enterprise: false }
+        Self { product, version: tried[tried.len() - 1], is_enterprise: false, is_assumed: true }
+    }
+
+    /// The newest release that our tables cover.
+    pub fn newest_known(product: Product) -> Self {
+        let patches = patches(product);
+        Self {
+            product,
+            version: Version::new(patches[patches.len() - 1]),
+            is_enterprise: false,
+            is_assumed: false,
+        }
+    }
+
+    pub fn is_newer_than_known(&self) -> bool {
+        self.version > Self::newest_known(self.product).version
+    }
+
+    /// Turns a finding that rests on our tables into a question, if this release is newer than they are. The
+    /// finding stays, because most releases change nothing about it and its absence would read as a pass.
+    pub fn qualify(&self, finding: &mut Finding) {
+        if !self.is_newer_than_known() {
+            return;
+        }
+        let known = Self::newest_known(self.product);
+        finding
+            .guesses
+            .push(format!("{self} does not differ in this from {known}, the newest that Vaultquake knows"));
+        let advice = finding.fix.advice.take().unwrap_or_else(|| "correct it".to_owned());
+        finding.fix.advice = Some(format!(
+            "look it up in the documentation first, because Vaultquake knows no release after {known}; if nothing \
+             has changed, {advice}"
+        ));
     }
 
     pub(crate) fn is_vault(&self) -> bool {
@@ -101,7 +143,14 @@ impl Release {
 
     /// Whether it may have options and types that are in none of our lists.
     pub(crate) fn may_have_more(&self) -> bool {
-        self.is_enterprise || self.version > Self::newest(self.product).version
+        let is_later_patch =
+            |known: &[u64; 3]| self.version.series() == (known[0], known[1]) && self.version.numbers > *known;
+        self.is_enterprise || self.is_newer_than_known() || patches(self.product).iter().any(is_later_patch)
+    }
+
+    /// Whether it may have an option that, by our tables, only a later release has.
+    pub(crate) fn may_have_later_options(&self) -> bool {
+        self.is_assumed || self.may_have_more()
     }
 
     pub(crate) fn caveat(&self) -> Option<String> {
@@ -110,8 +159,18 @@ impl Release {
         if is_tried {
             return None;
         }
+        if self.is_newer_than_known() {
+            let known = Self::newest_known(self.product);
+            return Some(format!(
+                "how {self} differs from {known}, the newest release that Vaultquake knows"
+            ));
+        }
         Some(format!("how {self} differs from {}, on which the rules were tried", names.join(", ")))
     }
+}
+
+fn patches(product: Product) -> &'static [[u64; 3]] {
+    if product == Product::Vault { &VAULT_PATCHES } else { &OPENBAO_PATCHES }
 }
 
 fn tried(product: Product) -> &'static [Version] {

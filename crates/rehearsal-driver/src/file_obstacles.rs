@@ -38,6 +38,13 @@ impl Files<'_> {
         }
         let product = Product::from_name(&self.to.product).unwrap_or(Product::OpenBao);
         let release = Release::new(product, &self.to.version).unwrap_or(Release::newest(product));
+        if release.is_newer_than_known() {
+            review.cautions.push(format!(
+                "{release} is newer than {}, the newest release that Vaultquake knows. Read the release notes for \
+                 what has changed since then, because this plan cannot warn of it.",
+                Release::newest_known(product)
+            ));
+        }
         let Some(upgraded) = self.today.upgraded(&release)? else { return Ok(review) };
         let next = self.next.map(|next| next.upgraded(&release)).transpose()?.flatten();
         review.version_lines = self.today.version_lines();

@@ -171,6 +171,9 @@ fn a_renewed_certificate_needs_a_hook_that_reloads() {
         )
     };
     assert_eq!(["", RELOAD].map(with), ["certificate-not-reloaded", "no drill"]);
+    let polling = tls.replace("tls_key_file", "tls_reload_interval = \"1m\"\ntls_key_file");
+    let files = [(RAFT.0, &*polling), job, ("vault.service", &unit(""))];
+    assert_eq!(expectation(&variant(&files), Event::CertificateEnds), "no drill");
 }
 
 #[test]

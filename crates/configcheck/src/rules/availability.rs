@@ -51,7 +51,7 @@ pub fn other_storage(config: &Config, checked: &mut Checked) {
             (Severity::Note, what, fix)
         } else if storage.is("inmem") || storage.is("inmem_ha") {
             (Severity::Warning, "this storage loses all data when the server ends", "use `storage \"raft\"`")
-        } else if storage.is("file") {
+        } else if storage.is("file") || storage.is("pebbledb") {
             let what = "this storage serves one server, so no other can take over";
             let fix = "for a cluster, stop the server, keep a copy, and move the data to `raft` with \
                         `operator migrate`; try that first with `vaultquake rehearse --migrate`";

@@ -1,7 +1,7 @@
 //! Options that the server ignores, and types that it does not have.
 
 use crate::checked::{Checked, Code, Severity, quoted};
-use crate::options::{self, Known, Section};
+use crate::options::{self, Known, Section, Servers};
 use crate::release::Release;
 use crate::stanza::{Config, Setting, Stanza, nearest};
 use vaultquake_input::how_to_write_type;
@@ -65,6 +65,7 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
     let of_others = named.iter().find(|known| known.section == section);
     let here = options::all().filter(|known| known.section == section && known.servers.include(release));
     let similar = if of_others.is_none() { nearest(setting.key, here.map(|known| known.name)) } else { None };
+    let comes_later = options::find(section, setting.key, &Release::newest_known(release.product)).is_some();
     let is_common = COMMON.contains(&setting.key);
     let (code, what, fix) = match (home, similar) {
         (Some(home), _) if !is_common && (similar.is_none() || section == Section::Unlisted) => (
@@ -77,12 +78,14 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
             format!("{release} ignores {name} here"),
             format!("did you mean `{similar}`?"),
         ),
-        _ if release.may_have_more() && setting.key != "audit" => {
+        _ if release.may_have_more() && setting.key != "audit"
+            || comes_later && release.may_have_later_options() =>
+        {
             return checked.unknown.push(format!("whether {release} has {name} ({})", setting.at));
         }
         _ => match of_others {
             Some(known) => {
-                let (what, fix) = of_another_server(known, release);
+                let (what, fix) = of_another_server(known, release, comes_later);
                 (Code::UnsupportedOption, what, fix.to_owned())
             }
             None => {
@@ -95,10 +98,12 @@ fn ignored(stanza: &Stanza, setting: Setting, config: &Config, checked: &mut Che
         named.first().map(|known| known.name);
 }
 
-fn of_another_server(known: &Known, release: &Release) -> (String, &'static str) {
-    let newest = Release::newest(release.product);
-    let comes_later = options::find(known.section, known.name, &newest).is_some();
-    let owner = if comes_later { newest.to_string() } else { release.other_product().title().into() };
+fn of_another_server(known: &Known, release: &Release, comes_later: bool) -> (String, &'static str) {
+    let owner = match known.servers {
+        _ if comes_later => Release::newest_known(release.product).to_string(),
+        Servers::VaultBefore(_) if release.is_vault() => "earlier releases".to_owned(),
+        _ => release.other_product().title().into(),
+    };
     let fix = match known.name {
         "audit" => "remove it, and enable the device with `vault audit enable`",
         _ if comes_later => "remove it, or upgrade",

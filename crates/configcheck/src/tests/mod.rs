@@ -94,6 +94,72 @@ fn what_the_file_cannot_show_is_unknown_and_no_finding() {
 }
 
 #[test]
+fn an_option_is_judged_by_the_release_that_added_or_removed_it() {
+    let interval = ("#listener", "tls_reload_interval = \"1m\"");
+    let slash = ("#top", "deny_slash_in_templated_paths = true");
+    for (release, (old, new), expected) in [
+        ("vault@2.2.3", interval, ""),
+        ("vault@2.1.2", interval, "which is an option of Vault 2.2.3"),
+        // A patch release that is newer than our tables may have a backport.
+        ("vault@2.1.9", interval, ""),
+        ("vault@2.0.4", slash, ""),
+        ("vault@2.0.3", slash, "which is an option of Vault 2.2.3"),
+        ("vault@2.2.0", ("#top", "disable_goroutine_trace_dump = true\nui_settings { }"), ""),
+        ("vault@2.2.0", ("#top", "cloud { }"), "which is an option of earlier releases"),
+        ("openbao@2.6.6", ("#listener", "tls_auto_reload = true"), "which is an option of OpenBao 2.7.4"),
+    ] {
+        let found: String = with(release, old, new).findings.into_iter().map(|it| it.what).collect();
+        assert!(found.ends_with(expected) && found.is_empty() == expected.is_empty(), "{release}: {found}");
+    }
+    let text = SOUND.replacen(interval.0, interval.1, 1);
+    let file = ConfigText { path: "a.hcl".into(), text, has_byte_order_mark: false };
+    assert_eq!(
+        names(&check_texts(&[file], &Release::newest(Product::Vault)).unwrap()),
+        "",
+        "no version is named"
+    );
+}
+
+#[test]
+fn what_a_newer_release_seems_to_lack_is_a_question() {
+    for (old, new) in [
+        ("#top", "api_address = \"\""),
+        ("#top", "performance_multiplier = 1"),
+        ("#top", "seal \"awskms\" { }"),
+        ("#top", "log_format = \"logfmt\""),
+    ] {
+        let [known, newer] =
+            ["openbao@2.7.4", "openbao@2.7.5"].map(|it| with(it, old, new).findings.remove(0));
+        assert!(known.guesses.is_empty() && !known.fix.to_string().contains("look it up"), "{known:?}");
+        assert!(newer.guesses.len() == 1 && newer.fix.to_string().starts_with("look it up"), "{newer:?}");
+    }
+}
+
+#[test]
+fn a_certificate_is_reloaded_only_by_an_option_that_the_release_may_have() {
+    use Product::{OpenBao, Vault};
+    for (product, version, key, value, expected) in [
+        (Vault, "2.2.3", "tls_reload_interval", "1m", true),
+        (Vault, "2.2.3", "tls_reload_interval", "0", false),
+        (Vault, "2.0.1", "tls_reload_interval", "1m", false),
+        (Vault, "2.2.3", "tls_auto_reload", "true", false),
+        (OpenBao, "2.7.4", "tls_auto_reload", "true", true),
+        (OpenBao, "2.7.4", "tls_auto_reload", "false", false),
+        (Vault, "2.2.3", "tls_watch_files", "true", false),
+        (Vault, "3.0.0", "tls_watch_files", "true", true),
+        (Vault, "3.0.0", "tls_key_file", "a.pem", false),
+    ] {
+        let release = Release::new(product, version).unwrap();
+        let value = vaultquake_input::Hcl::Scalar(value.into());
+        assert_eq!(
+            crate::options::may_reload_certificate(key, &value, &release),
+            expected,
+            "{release} {key}"
+        );
+    }
+}
+
+#[test]
 fn several_files_are_one_configuration() {
     let (first, second) = SOUND.split_at(SOUND.find("listener \"").unwrap());
     let check = |texts: &[&str]| try_check("vault@1.21.4", texts).unwrap();

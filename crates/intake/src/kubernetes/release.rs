@@ -87,6 +87,12 @@ pub fn of_release(release: &HelmRelease, beside: &[Node]) -> Result<Deployed> {
             .assumptions
             .push(format!("The values have no `{key}`, so the servers have the chart's configuration."));
     }
+    if let Some(known) = values.chart.newer_than() {
+        deployed.assumptions.push(format!(
+            "Your chart is newer than {known}, the newest that Vaultquake knows. Its values were read as {known} \
+             reads them."
+        ));
+    }
     add_uncertainties(release, &values, &mut deployed);
     Ok(deployed)
 }
@@ -183,7 +189,9 @@ fn in_values(release: &HelmRelease, values: &Values, risk: Risk) -> Option<Findi
         return None;
     }
     let ignored = values.chart.ignored_keys().find(|key| keys.iter().any(|path| path.starts_with(key)));
-    if let Some((key, advice)) = ignored.zip(finding.fix.advice.as_mut()) {
+    if let Some((key, known)) = ignored.zip(values.chart.newer_than()) {
+        finding.guesses.push(format!("your chart ignores `{key}`, as {known} does"));
+    } else if let Some((key, advice)) = ignored.zip(finding.fix.advice.as_mut()) {
         *advice += &format!(" Only a newer chart reads `{key}`.");
     }
     Some(if written.is_empty() { finding } else { finding.at(written) })

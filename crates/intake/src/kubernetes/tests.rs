@@ -265,9 +265,13 @@ fn what_runs_no_server_is_not_taken() {
 
 #[test]
 fn only_a_known_chart_fixes_the_version() {
-    for (pinned, expected) in
-        [("0.29.1", Some("1.18.1")), ("~0.29.1", None), ("0.29", None), ("0.99.0", None)]
-    {
+    for (pinned, expected) in [
+        ("0.29.1", Some("1.18.1")),
+        ("0.35.0", Some("2.2.2")),
+        ("~0.29.1", None),
+        ("0.29", None),
+        ("0.99.0", None),
+    ] {
         let pin = |release: &mut HelmRelease| {
             release.chart_version = Fact::Read(pinned.into(), release.location.clone())
         };

@@ -5,6 +5,9 @@ use crate::server::Node;
 use crate::shell::{Command, Shell, option};
 use crate::upkeep::Order;
 use crate::{Deployment, Located, Operations, Source, SourceLocation, Tree};
+use vaultquake_configcheck::Release;
+use vaultquake_configcheck::options::may_reload_certificate;
+use vaultquake_model::Product;
 
 const HOOKS: [&str; 3] = ["--deploy-hook", "--renew-hook", "--post-hook"];
 /// certbot also takes hooks from its own folders and files.
@@ -28,10 +31,21 @@ pub(super) fn without_reload(
 ) -> Option<[SourceLocation; 2]> {
     let upkeep = &deployment.operations.upkeep;
     let renewal = upkeep.renewals.first()?;
+    let facts = &deployment.facts;
+    let reloads = |key: &str, value| {
+        let products =
+            Product::ALL.into_iter().filter(|it| facts.product.value().is_none_or(|known| known == it));
+        let mut releases = products.map(|product| {
+            let named = facts.version.value().and_then(|version| Release::newest_patch(product, version));
+            named.unwrap_or(Release::newest(product)).or_enterprise(facts.is_enterprise())
+        });
+        releases.any(|release| may_reload_certificate(key, value, &release))
+    };
     let listener = node.stanzas("listener").into_iter().find(|listener| {
         let path = listener.body.get("tls_cert_file").and_then(|path| path.text()).unwrap_or_default();
         path.starts_with("/etc/letsencrypt/")
-            && !["tls_disable", "tls_auto_reload"].iter().any(|key| listener.body.is_on(key))
+            && !listener.body.is_on("tls_disable")
+            && !listener.body.attributes().into_iter().any(|(key, value)| reloads(key, value))
     })?;
     let is_idle = |hook: &Vec<Order>| {
         matches!(

@@ -60,7 +60,7 @@ impl ClusterSetting {
             let of_mysql = option("database").or((self.storage == "mysql").then(|| "vault".into()));
             self.database =
                 option("connection_url").map(|url| database(&url)).or(of_mysql).filter(|name| !has_gap(name));
-            self.options.store = if matches!(&*self.storage, "raft" | "file") {
+            self.options.store = if matches!(&*self.storage, "raft" | "file" | "pebbledb") {
                 option("path").map(PathBuf::from)
             } else {
                 None

@@ -41,7 +41,7 @@ fn text(facts: &Facts, node: &str, peers: &[String]) -> String {
     let storage = facts.storage_type();
     let options = match storage {
         "raft" => &raft,
-        "file" | "consul" => "path = \"data\"",
+        "file" | "pebbledb" | "consul" => "path = \"data\"",
         "postgresql" => "connection_url = \"postgres://database\"\nha_enabled = \"true\"",
         _ => "ha_enabled = \"true\"",
     };

@@ -101,7 +101,7 @@ fn of_check(node: &Node, facts: &Facts, variables: &BTreeSet<String>) -> Vec<Fin
         if is_certain && counts && !text.guessed_lines.contains(line) {
             Some(Finding {
                 shown_by,
-                guesses: guess_of_version(&finding).into_iter().collect::<Vec<_>>(),
+                guesses: guess_of_version(&finding).into_iter().chain(finding.guesses).collect::<Vec<_>>(),
                 ..reworded.advising(advice)
             })
         } else {

@@ -125,7 +125,7 @@ impl<'s> Server<'s> {
         let election = match stanza.kind().unwrap_or_default().as_str() {
             "raft" => Election::Raft,
             "consul" | "zookeeper" => Election::Lock,
-            "file" | "inmem" | "s3" | "azure" | "swift" | "cassandra" | "couchdb" | "mssql"
+            "file" | "pebbledb" | "inmem" | "s3" | "azure" | "swift" | "cassandra" | "couchdb" | "mssql"
             | "alicloudoss" => Election::None,
             "postgresql" | "mysql" | "dynamodb" | "gcs" | "spanner" | "etcd" | "cockroachdb" | "oci" => {
                 match stanza.is_on("ha_enabled") {

@@ -189,6 +189,6 @@ impl Facts {
     }
 
     pub fn keeps_data_on_nodes(&self) -> bool {
-        matches!(self.storage_type(), "raft" | "file" | "inmem")
+        matches!(self.storage_type(), "raft" | "file" | "pebbledb" | "inmem")
     }
 }

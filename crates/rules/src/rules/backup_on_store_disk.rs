@@ -33,7 +33,9 @@ fn by_folder(context: &Context) -> Option<Finding> {
                       are lost with its disk.";
     let what = match context.storage() {
         "postgresql" if all_below(&DATABASE_FOLDERS) => with_store,
-        "raft" | "file" if first.is_local && !first.is_in_container && all_below(&LOCAL_FOLDERS) => {
+        "raft" | "file" | "pebbledb"
+            if first.is_local && !first.is_in_container && all_below(&LOCAL_FOLDERS) =>
+        {
             "Backups stay on the server that makes them, and no file copies them, so they are lost with the \
              servers."
         }
@@ -48,7 +50,7 @@ fn by_commands(context: &Context) -> Option<Finding> {
     let kept = context.read(context.details.backup.kept.as_ref()?);
     let what =
         format!("Backups stay {}, and no file copies them, so they are lost with it.", kept.value.phrase());
-    if kept.value != Kept::OnNode || matches!(context.storage(), "raft" | "file") {
+    if kept.value != Kept::OnNode || matches!(context.storage(), "raft" | "file" | "pebbledb") {
         Some(context.report(what, &kept.location))
     } else {
         None

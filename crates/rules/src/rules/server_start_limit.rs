@@ -23,7 +23,7 @@ fn check(context: &Context) -> Option<Finding> {
     let time = limit.value.gives_up_after(FAILED_START)?;
     let needed = match context.storage() {
         // A server waits for Consul.
-        "raft" | "file" | "inmem" | "consul" | "" => {
+        "raft" | "file" | "pebbledb" | "inmem" | "consul" | "" => {
             context.seal().filter(|seal| !matches!(*seal, SHAMIR | "static")).and(Some("KMS"))?
         }
         _ => "storage",

@@ -246,7 +246,7 @@ impl Record {
 
     /// Whether the server may write to this disk.
     pub fn may_need(&self, node: &NodeReport, disk: &Disk) -> bool {
-        let has_store = matches!(self.storage.as_deref(), Some("raft" | "file"));
+        let has_store = matches!(self.storage.as_deref(), Some("raft" | "file" | "pebbledb"));
         self.content_of(node, disk).is_some() || has_store && node.store_disk().is_none()
     }
 }

@@ -42,8 +42,10 @@ pub fn clusters<'v>(mut servers: Vec<AnsibleServer<'v>>, inventory: &Inventory) 
             server.task.play == servers[0].task.play
                 && inventory.groups_of(server.host) == inventory.groups_of(servers[0].host)
         };
-        let is_shared =
-            !matches!(servers[0].facts.storage.value().map(String::as_str), Some("file" | "inmem"));
+        let is_shared = !matches!(
+            servers[0].facts.storage.value().map(String::as_str),
+            Some("file" | "pebbledb" | "inmem")
+        );
         let is_one = is_shared && servers.iter().all(is_like_first);
         all.push(Cluster {
             servers,

@@ -207,7 +207,8 @@ impl<'c> ContainerServer<'c> {
 
     /// The folder of a store in the container, as it is written.
     pub fn store_path(&self) -> Option<String> {
-        let node = self.node.as_ref().filter(|node| node.is_raft() || node.storage.value == "file")?;
+        let node =
+            self.node.as_ref().filter(|node| matches!(&*node.storage.value, "raft" | "file" | "pebbledb"))?;
         let of_variable =
             if node.is_raft() { self.command.variable("RAFT_PATH").map(str::to_owned) } else { None };
         of_variable.or_else(|| Some(node.storage_option("path")?.value))

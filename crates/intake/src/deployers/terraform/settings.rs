@@ -33,7 +33,7 @@ impl Settings {
         let seal = deployed.facts.seal.value().or(node.config.seal.as_ref());
         Self {
             ports,
-            has_local_store: matches!(&*node.storage.value, "raft" | "file"),
+            has_local_store: matches!(&*node.storage.value, "raft" | "file" | "pebbledb"),
             is_unsealed_by_people: seal.is_none_or(|seal| seal == SHAMIR)
                 && run.notes.unsealer.value() != Some(&Unsealer::Program),
         }

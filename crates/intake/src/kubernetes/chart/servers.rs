@@ -53,7 +53,10 @@ impl Values {
             "server.ha.config" => format!(
                 "\"consul\" {{\n  path = \"{name}\"\n  address = \"HOST_IP:8500\"\n}}\n{registration}"
             ),
-            _ => format!("\"file\" {{\n  path = \"/{name}/data\"\n}}\n"),
+            _ => match self.chart.standalone_storage(self.root.text("server.image.tag")) {
+                "file" => format!("\"file\" {{\n  path = \"/{name}/data\"\n}}\n"),
+                other => format!("\"{other}\" {{\n  path = \"/{name}/data/{other}\"\n}}\n"),
+            },
         };
         let listener = "tls_disable = 1\n  address = \"[::]:8200\"\n  cluster_address = \"[::]:8201\"";
         Source::implied(

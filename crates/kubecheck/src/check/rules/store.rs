@@ -11,7 +11,11 @@ use vaultquake_configcheck::{Address, Stanza};
 const SAVE_FIRST: &str = "servers that run lose their data with their pods, so back it up first";
 
 pub fn location(server: &Server, checked: &mut Checked) {
-    let Some(storage) = server.config.last("storage").filter(|it| it.is("raft") || it.is("file")) else {
+    let Some(storage) = server
+        .config
+        .last("storage")
+        .filter(|it| ["raft", "file", "pebbledb"].iter().any(|kind| it.is(kind)))
+    else {
         return;
     };
     let by_variable =

@@ -5,6 +5,7 @@ use crate::check::process::mounts::{is_claimed, mounted};
 use crate::check::server::Server;
 use crate::resources::items;
 use k8s_openapi::api::core::v1::Container;
+use vaultquake_configcheck::options::may_reload_certificate;
 
 /// The other containers that run beside the server.
 fn sidecars<'s>(server: &Server<'s>) -> impl Iterator<Item = &'s Container> + use<'s> {
@@ -35,7 +36,10 @@ pub fn certificates(server: &Server, checked: &mut Checked) {
                 .volume
                 .is_some_and(|it| it.secret.is_some() || it.projected.is_some() || it.csi.is_some());
             let has_sub_path = location.mount.sub_path.is_some() || location.mount.sub_path_expr.is_some();
-            let is_loaded = may_signal || listener.is_on("tls_auto_reload") == Some(true);
+            let is_loaded = may_signal
+                || listener
+                    .settings()
+                    .any(|it| may_reload_certificate(it.key, it.value, &server.parsed.release));
             if is_renewed && (has_sub_path || !is_loaded) {
                 Some((path, has_sub_path, is_loaded))
             } else {

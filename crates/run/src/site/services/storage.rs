@@ -28,7 +28,7 @@ pub async fn provide(
     let consul = access.filter(|access| access.is_consul());
     if let Some(storage) = given.stanzas("storage").pop() {
         match (&*storage.kind, access) {
-            ("raft" | "file" | "inmem", _) => {}
+            ("raft" | "file" | "pebbledb" | "inmem", _) => {}
             ("consul", _) if consul.is_some() => provide_consul(node, config, &storage, "Consul", consul)?,
             ("postgresql", Some(access)) => {
                 provide_postgresql(node, config, &storage, access, is_vault).await?
