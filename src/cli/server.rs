@@ -2,7 +2,7 @@
 
 use std::fmt::Write;
 use vaultquake_cluster::server::{
-    Product, ProvisionOptions, ServerBinary, ServerError, ServerSpec, list, platform, provision,
+    ProvisionOptions, ServerBinary, ServerError, ServerSpec, is_from_release, list, platform, provision,
 };
 use vaultquake_docker::engine::Image;
 use vaultquake_docker_driver::server_image::image_of;
@@ -14,17 +14,19 @@ pub fn list_table(options: &ProvisionOptions) -> String {
     for listed in list(&options.cache, &options.pins) {
         let hash = match (listed.product, listed.pinned) {
             (_, true) => "known",
-            (Product::Vault, false) => "listed",
-            (Product::OpenBao, false) => "unknown",
+            (product, false) if listed.cached.as_ref().is_some_and(|path| is_from_release(product, path)) => {
+                "listed"
+            }
+            _ => "unknown",
         };
         let cached = listed.cached.map_or("-".to_owned(), |path| path.display().to_string());
         let _ = writeln!(table, "{:<10} {:<12} {hash:<8} {cached}", listed.product, listed.version);
     }
     let _ = writeln!(
         table,
-        "\nKnown hashes are those of {}; `listed` hashes were in HashiCorp's list when the version was \
-         downloaded.\nDownload a version with `vaultquake server install openbao@VERSION`, or any release \
-         of Vault with `vault@VERSION`.",
+        "\n`known` hashes are pinned for {}, so pip can fetch these versions if the makers cannot be reached.\n\
+         `listed` hashes were in the makers' checksums when the version was downloaded.\n\
+         Download any release with `vaultquake server install openbao@VERSION` or `vault@VERSION`.",
         platform()
     );
     table
@@ -38,7 +40,9 @@ pub fn install(
 ) -> Result<String, ServerError> {
     let mut output = String::new();
     for spec in specs {
-        let ServerBinary { product, version, path, sha256, origin } = provision(spec, options, progress)?;
+        let binary = provision(spec, options, progress)?;
+        progress(&binary.provenance());
+        let ServerBinary { product, version, path, sha256, origin } = binary;
         let path = path.display();
         let _ = writeln!(output, "{product} {version}: {path} ({origin})\n    SHA-256 {sha256}");
     }
@@ -54,6 +58,7 @@ pub fn make_images(
     let mut output = String::new();
     for spec in specs {
         let binary = provision(spec, options, progress)?;
+        progress(&binary.provenance());
         let Image { name, id, is_new } = image_of(&binary, progress)?.image;
         let how = if is_new { "built now" } else { "already there" };
         let _ = writeln!(output, "{} {}: {name} ({how})\n    {id}", binary.product, binary.version);
@@ -86,6 +91,7 @@ mod tests {
         for cached in ["openbao/2.9.0/bao", "vault/1.21.1/vault"] {
             let path = cache.path().join("servers").join(cached);
             fs::create_dir_all(path.parent().unwrap()).unwrap();
+            fs::write(path.with_extension("sha256"), "00\n").unwrap();
             fs::write(path, "").unwrap();
         }
         let table = list_table(&options(cache.path()));

@@ -6,7 +6,7 @@ use vaultquake_docker::Docker;
 use vaultquake_docker::engine::{Engine, Image, ImageSource, Owner};
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::options::ServerChoice;
-use vaultquake_driver::server_under_test::{ServerUnderTest, server_binary, unofficial};
+use vaultquake_driver::server_under_test::{ServerUnderTest, server_binary};
 use vaultquake_model::Server;
 use vaultquake_model::error::Result;
 use vaultquake_run::runner::BackendChoice;
@@ -33,7 +33,7 @@ pub fn in_containers(
         }
         _ => {
             let binary = server_binary(choice, progress)?;
-            let overrides = unofficial(&binary).into_iter().collect();
+            let overrides = vec![binary.provenance()];
             (image_of(&binary, progress)?, overrides, Some(binary.path))
         }
     };

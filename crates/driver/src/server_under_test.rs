@@ -35,6 +35,7 @@ pub fn server_binary(
     let options = ProvisionOptions { allow_unpinned: choice.allow_unpinned, ..ProvisionOptions::from_env()? };
     let server = provision(&spec, &options, progress)?;
     progress(&format!("{} {} from {}", server.product, server.version, server.path.display()));
+    progress(&server.provenance());
     Ok(server)
 }
 
@@ -77,48 +78,8 @@ pub fn as_process(
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerUnderTest, CommandError> {
     let server = server_binary(choice, progress)?;
-    let overrides = unofficial(&server).into_iter().collect();
+    let overrides = vec![server.provenance()];
     let about = Server { product: server.product.to_string(), version: server.version };
     let backend = BackendChoice::Process { binary: server.path.clone(), upgrade_to: None };
     Ok(ServerUnderTest::new(backend, about, overrides, Some(server.path)))
-}
-
-/// Reports must say that the binary is not the official build.
-pub fn unofficial(server: &ServerBinary) -> Option<String> {
-    let ServerBinary { product, version, path, sha256, origin } = server;
-    let path = path.display();
-    if server.is_official() {
-        return None;
-    }
-    Some(format!(
-        "the server binary is {path} ({origin}), SHA-256 {sha256}, not known to be the official \
-             {product} {version}"
-    ))
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use vaultquake_cluster::server::{OFFICIAL, Origin, Product, platform};
-
-    #[test]
-    fn only_the_official_build_needs_no_remark() {
-        let platform = platform();
-        let pin = OFFICIAL.iter().find(|pin| pin.platform == platform).expect("a supported platform");
-        let pinned = ServerBinary {
-            product: pin.product,
-            version: pin.version.to_owned(),
-            path: "/usr/bin/bao".into(),
-            sha256: pin.sha256.to_owned(),
-            origin: Origin::Path,
-        };
-        assert_eq!(unofficial(&pinned), None);
-        let own = ServerBinary { sha256: "0".repeat(64), ..pinned.clone() };
-        let remark = unofficial(&own).unwrap();
-        assert!(remark.contains("/usr/bin/bao (found on PATH), SHA-256 0000"), "{remark}");
-        assert!(unofficial(&ServerBinary { version: "9.9.9".into(), ..pinned.clone() }).is_some());
-        let vault = ServerBinary { product: Product::Vault, origin: Origin::Cache, ..pinned };
-        assert_eq!(unofficial(&vault), None, "HashiCorp's list has its hash");
-        assert!(unofficial(&ServerBinary { origin: Origin::Path, ..vault }).is_some());
-    }
 }

@@ -1,6 +1,7 @@
 //! A server program that is ready to start, and where it came from.
 
-use super::{OFFICIAL, Pin, Product, platform};
+use super::source::{Record, Source};
+use super::{OFFICIAL, Pin, Product, bundled, platform};
 use std::fmt;
 use std::path::PathBuf;
 
@@ -21,10 +22,49 @@ pub struct ServerBinary {
 impl ServerBinary {
     /// Whether this is the official build of this version for this machine, according to its hash.
     pub fn is_official(&self) -> bool {
-        // Only programs from HashiCorp's own list of hashes get into the cache as Vault.
-        if self.product == Product::Vault && matches!(self.origin, Origin::Cache | Origin::Installed) {
-            return true;
-        }
+        matches!(self.source(), Some(Source::Release { .. })) || self.has_pinned_hash()
+    }
+
+    /// A sentence for the terminal and for reports, which says where the binary came from.
+    pub fn provenance(&self) -> String {
+        let Self { product, version, path, sha256, origin } = self;
+        let package = product.package().unwrap_or_default();
+        let history = match self.source() {
+            Some(Source::Release { host, is_signed }) => {
+                let signed = if is_signed { "signed " } else { "" };
+                format!("was downloaded from {host} and verified against the {signed}checksums there")
+            }
+            Some(Source::Package) if !self.has_pinned_hash() => {
+                format!("is from the unofficial Python package {package} and is unverified: SHA-256 {sha256}")
+            }
+            None if !self.has_pinned_hash() => {
+                return format!(
+                    "the server binary is {} ({origin}), SHA-256 {sha256}, not known to be the official \
+                     {product} {version}",
+                    path.display()
+                );
+            }
+            _ if bundled::find(*product, version).as_ref() == Some(path) => {
+                "came with this release of Vaultquake and has the pinned SHA-256".to_owned()
+            }
+            _ if self.is_downloaded() => {
+                format!("is from the unofficial Python package {package} and has the pinned SHA-256")
+            }
+            _ => format!("is {} ({origin}) and has the pinned SHA-256", path.display()),
+        };
+        format!("the binary of {product} {version} {history}")
+    }
+
+    fn is_downloaded(&self) -> bool {
+        matches!(self.origin, Origin::Cache | Origin::Installed)
+    }
+
+    fn source(&self) -> Option<Source> {
+        let record = Record::read(self.product, &self.path)?;
+        (self.is_downloaded() && record.sha256 == self.sha256).then_some(record.source)
+    }
+
+    fn has_pinned_hash(&self) -> bool {
         let platform = platform();
         let same = |pin: &Pin| (pin.product, pin.version) == (self.product, self.version.as_str());
         OFFICIAL.iter().any(|pin| same(pin) && pin.platform == platform && pin.sha256 == self.sha256)
@@ -57,5 +97,30 @@ impl fmt::Display for Origin {
             Origin::Cache => "in the cache",
             Origin::Installed => "downloaded now",
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_users_own_binary_is_official_only_with_the_pinned_hash() {
+        let platform = platform();
+        let pin = OFFICIAL.iter().find(|pin| pin.platform == platform).expect("a supported platform");
+        let pinned = ServerBinary {
+            product: pin.product,
+            version: pin.version.to_owned(),
+            path: "/usr/bin/bao".into(),
+            sha256: pin.sha256.to_owned(),
+            origin: Origin::Path,
+        };
+        assert!(pinned.is_official());
+        assert!(pinned.provenance().ends_with("is /usr/bin/bao (found on PATH) and has the pinned SHA-256"));
+        let other_hash = ServerBinary { sha256: "0".repeat(64), ..pinned.clone() };
+        for own in [other_hash, ServerBinary { version: "9.9.9".into(), ..pinned }] {
+            let said = own.provenance();
+            assert!(!own.is_official() && said.contains("not known to be the official"), "{said}");
+        }
     }
 }

@@ -1,4 +1,4 @@
-//! Servers that a release brings along, so that the first run needs neither pip nor a network.
+//! Servers that a release brings along, so that the first run needs no network.
 //!
 //! They are in `libexec/vaultquake` beside the program's folder. It has the layout of the cache, and is never
 //! written to.

@@ -17,6 +17,7 @@ mod pip;
 mod provision;
 mod release;
 pub(crate) mod release_error;
+mod source;
 mod strip_capabilities;
 mod subprocess;
 mod unpack;
@@ -28,13 +29,14 @@ pub use error::ServerError;
 pub use find_in_path::query_version;
 pub use find_in_path::{NO_CALLS_OUT, find_in_path, read_version};
 pub use list_versions::{Listed, list};
-pub use options::{ProvisionOptions, VaultReleases};
+pub use options::{OpenBaoSource, ProvisionOptions, VaultReleases};
 pub use parse_spec::{ServerSpec, SpecError};
 pub use pinned_hashes::needed_mib;
 pub use pinned_hashes::{OFFICIAL, Pin, platform};
 pub use pip::{DownloadTrouble, Pip, download_wheel, find_pip};
-pub use provision::{at_hand, on_path, provision};
+pub use provision::{at_hand, on_path, provision, provision_from};
 pub use release_error::ReleaseError;
+pub use source::is_from_release;
 pub use vaultquake_model::Product;
 
 /// The free space that a download of OpenBao needs.

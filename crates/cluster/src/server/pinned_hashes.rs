@@ -1,7 +1,7 @@
-//! The SHA-256 of the official server binaries, for each version and platform.
+//! The SHA-256 of the binaries in the Python package of OpenBao, for each version and platform.
 //!
 //! The hashes are of the binary itself, not of its package, so that a binary from another source can be
-//! compared. Each was computed from the published wheel. This module contains only data.
+//! compared. Each was computed from the published wheel. A download from the makers needs no pin.
 
 use super::Product;
 

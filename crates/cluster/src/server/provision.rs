@@ -4,8 +4,8 @@
 use super::binary::{Origin, ServerBinary};
 use super::cache::sha256_of;
 use super::find_in_path::{find_in_path, query_version};
-use super::install::{from_cache, installed};
-use super::options::ProvisionOptions;
+use super::install::Wanted;
+use super::options::{OpenBaoSource, ProvisionOptions};
 use super::strip_capabilities::unmarked;
 use super::{Product, ServerError, ServerSpec};
 use crate::machine::is_program;
@@ -19,8 +19,18 @@ pub fn provision(
     options: &ProvisionOptions,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerBinary, ServerError> {
+    provision_from(spec, options, &OpenBaoSource::from_env(), progress)
+}
+
+/// Like [`provision`], which takes the source of OpenBao from the environment.
+pub fn provision_from(
+    spec: &ServerSpec,
+    options: &ProvisionOptions,
+    openbao: &OpenBaoSource,
+    progress: &mut dyn FnMut(&str),
+) -> Result<ServerBinary, ServerError> {
     tracing::info!("looking for the server on PATH and in {}", options.cache.display());
-    unmarked(find(spec, options, progress)?, &options.cache, progress)
+    unmarked(find(spec, options, openbao, progress)?, &options.cache, progress)
 }
 
 /// The server of this version on PATH, in the release or in the cache. Never downloads.
@@ -29,7 +39,7 @@ pub fn at_hand(product: Product, version: &str, options: &ProvisionOptions) -> O
         Some((path, found)) if found == version => {
             use_own(product, version, &path, options, &mut |_| {}).ok()
         }
-        _ => installed(product, version, options),
+        _ => Wanted::new(product, version, options, &OpenBaoSource::from_env()).installed(),
     };
     unmarked(found?, &options.cache, &mut |_| {}).ok()
 }
@@ -37,6 +47,7 @@ pub fn at_hand(product: Product, version: &str, options: &ProvisionOptions) -> O
 fn find(
     spec: &ServerSpec,
     options: &ProvisionOptions,
+    openbao: &OpenBaoSource,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerBinary, ServerError> {
     match spec {
@@ -54,7 +65,8 @@ fn find(
                     let path = path.display();
                     progress(&format!("{path} is {product} {found}, not {version}: not used"));
                 }
-                from_cache(*product, version, on_path.map(|(_, found)| found), options, progress)
+                Wanted::new(*product, version, options, openbao)
+                    .install(on_path.map(|(_, found)| found), progress)
             }
         },
     }

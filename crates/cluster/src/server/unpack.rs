@@ -1,7 +1,8 @@
-//! Extracts the server binary from a package, which is a zip file, and computes its hash at the same time.
-//! Executes nothing.
+//! Extracts the server binary from a zip file or a compressed tar file, and computes its hash at the same
+//! time. Executes nothing.
 
 use crate::machine::Sha256;
+use flate2::read::GzDecoder;
 use std::fs::File;
 use std::io::{self, Read, Write};
 use std::path::Path;
@@ -36,23 +37,40 @@ pub(super) fn extract(package: &Path, wanted: &str, folder: &Path) -> Result<Ext
         ExtractError::Package(format!("{name}: {reason}"))
     };
     let file = File::open(package).map_err(|error| broken(&error))?;
+    let is_wanted = |name: &str| name == wanted || name.ends_with(&format!("/{wanted}"));
+    let absent = || broken(&format!("there is no {wanted} in it"));
+    if package.extension().is_some_and(|ending| ending == "gz") {
+        let mut archive = tar::Archive::new(GzDecoder::new(file));
+        for entry in archive.entries().map_err(|error| broken(&error))? {
+            let entry = entry.map_err(|error| broken(&error))?;
+            if entry.header().entry_type().is_file()
+                && is_wanted(&String::from_utf8_lossy(&entry.path_bytes()))
+            {
+                return save(entry, folder, &broken);
+            }
+        }
+        return Err(absent());
+    }
     let mut archive = ZipArchive::new(file).map_err(|error| broken(&error))?;
     let index = (0..archive.len())
-        .find(|&index| {
-            let name = archive.name_for_index(index);
-            matches!(name, Some(Ok(name)) if name == wanted || name.ends_with(&format!("/{wanted}")))
-        })
-        .ok_or_else(|| broken(&format!("there is no {wanted} in it")))?;
-    let entry = archive.by_index(index).map_err(|error| broken(&error))?;
-    let mut entry = entry.take(BINARY_LEN_MAX + 1);
+        .find(|&index| matches!(archive.name_for_index(index), Some(Ok(name)) if is_wanted(&name)))
+        .ok_or_else(absent)?;
+    save(archive.by_index(index).map_err(|error| broken(&error))?, folder, &broken)
+}
 
+fn save(
+    entry: impl Read,
+    folder: &Path,
+    broken: &dyn Fn(&dyn std::fmt::Display) -> ExtractError,
+) -> Result<Extracted, ExtractError> {
+    let mut entry = entry.take(BINARY_LEN_MAX + 1);
     let mut file =
         tempfile::Builder::new().prefix(PART_PREFIX).tempfile_in(folder).map_err(ExtractError::Write)?;
     let mut hasher = Sha256::default();
     let mut buffer = vec![0; 1 << 18];
     let mut len_total = 0;
     loop {
-        // The last read also verifies the archive's own checksum.
+        // The last read also verifies the checksum of a zip file.
         let len = match entry.read(&mut buffer) {
             Ok(0) => break,
             Ok(len) => len,
@@ -61,7 +79,7 @@ pub(super) fn extract(package: &Path, wanted: &str, folder: &Path) -> Result<Ext
         };
         len_total += len as u64;
         if len_total > BINARY_LEN_MAX {
-            return Err(broken(&format!("{wanted} is larger than {} MiB", BINARY_LEN_MAX >> 20)));
+            return Err(broken(&format!("the binary is larger than {} MiB", BINARY_LEN_MAX >> 20)));
         }
         hasher.update(&buffer[..len]);
         file.write_all(&buffer[..len]).map_err(ExtractError::Write)?;

@@ -44,7 +44,7 @@ pub struct AssessOptions {
     /// Server to test, written as for `run` [default: the one that the files name]
     #[arg(long)]
     pub server: Option<String>,
-    /// Accept an OpenBao version whose hash is not built in
+    /// Without access to OpenBao's makers, accept a Python package whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,
     /// For the restore drill with auto-unseal: file with the `seal` stanza. Allows the copy to use that key

@@ -20,7 +20,7 @@ pub struct ConformOptions {
     /// Servers to test, written as for `run`; the report has a column for each
     #[arg(long, default_value = DEFAULT_SERVER)]
     pub server: Vec<String>,
-    /// Accept an OpenBao version whose hash is not built in
+    /// Without access to OpenBao's makers, accept a Python package whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,
     /// Test an existing server instead; everything created there is named vq-… and removed afterwards

@@ -126,7 +126,7 @@ pub struct ServerChoice {
     /// PRODUCT=/path/to/binary, or image:REF on the docker backend. A twin has that of its cluster
     #[arg(long, default_value = DEFAULT_SERVER, default_value_if("like", ArgPredicate::IsPresent, ""))]
     pub server: String,
-    /// Accept an OpenBao version whose hash is not built in
+    /// Without access to OpenBao's makers, accept a Python package whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,
 }
@@ -170,7 +170,7 @@ pub struct ShrinkOptions {
     /// Server to test, written as for `run` [default: that run's]
     #[arg(long)]
     pub server: Option<String>,
-    /// Accept an OpenBao version whose hash is not built in
+    /// Without access to OpenBao's makers, accept a Python package whose hash is not built in
     #[arg(long)]
     pub allow_unpinned: bool,
     /// Start the first node with storage that an earlier `--reuse` run saved

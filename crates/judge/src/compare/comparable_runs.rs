@@ -5,6 +5,8 @@ use std::collections::BTreeSet;
 use vaultquake_model::{PastRun, Replaced, RunInfo};
 
 const SCENARIO: &str = "the scenario";
+/// How the sentence begins that says where a known release came from, which changes no measurement.
+const OF_DOWNLOAD: &str = "the binary of ";
 const OVERRIDES: &str = "overridden settings";
 const OVERRIDES_CHARACTERS_MAX: usize = 300;
 
@@ -18,7 +20,12 @@ pub fn line(info: &RunInfo) -> String {
 /// What differs between the two sets, or within one of them, apart from the experiment. One sentence each.
 pub fn differing(a: &[PastRun], b: &[PastRun]) -> Vec<String> {
     let conditions = if changes(a, b).is_some() { without_settings } else { RunInfo::clone };
-    let [a, b] = [a, b].map(|runs| runs.iter().map(|run| conditions(&run.info)).collect::<Vec<_>>());
+    let of_run = |run: &PastRun| {
+        let mut info = conditions(&run.info);
+        info.overrides.retain(|line| !line.starts_with(OF_DOWNLOAD));
+        info
+    };
+    let [a, b] = [a, b].map(|runs| runs.iter().map(of_run).collect::<Vec<_>>());
     let mut found = Vec::new();
     type Describe = fn(&RunInfo) -> String;
     let aspects: [(&str, Describe); 6] = [

@@ -16,7 +16,7 @@ const CONNECT_WITHIN: Duration = Duration::from_secs(20);
 /// Enough for 200 MB at 0.8 Mbit/s.
 const ALL_WITHIN: Duration = Duration::from_secs(2000);
 const TICK_EVERY: Duration = Duration::from_secs(5);
-/// A list of hashes normally has 2 kB.
+/// A list of hashes has 2 to 20 kB.
 const SMALL_LEN_MAX: usize = 1 << 20;
 /// Mirrors may redirect to the place where they keep their files.
 const REDIRECTS_MAX: usize = 5;
@@ -80,8 +80,20 @@ impl Fetcher {
         shown(&self.folder) + name
     }
 
-    pub fn small_file(&self, name: &str) -> Result<Vec<u8>, ReleaseError> {
-        self.runtime.block_on(async {
+    /// The host and the port. Reports name no more of the address, because its path may contain a token.
+    pub fn host(&self) -> String {
+        let port = self.folder.port().map(|port| format!(":{port}")).unwrap_or_default();
+        format!("{}{port}", self.folder.host_str().unwrap_or_default())
+    }
+
+    /// Dropping the runtime would wait for a name look-up that has had no answer.
+    pub fn close(self) {
+        self.runtime.shutdown_background();
+    }
+
+    /// `within` covers everything from the name look-up to the last byte.
+    pub fn small_file(&self, name: &str, within: Duration) -> Result<Vec<u8>, ReleaseError> {
+        let content = async {
             let mut response = self.request(name).await?;
             let mut content = Vec::new();
             while let Some(chunk) = response.chunk().await.map_err(|error| self.failed(name, error))? {
@@ -92,7 +104,12 @@ impl Fetcher {
                 }
             }
             Ok(content)
-        })
+        };
+        let late = |_| ReleaseError::Network {
+            url: self.shown(name),
+            why: format!("no answer within {within:.0?}"),
+        };
+        self.runtime.block_on(async { tokio::time::timeout(within, content).await.map_err(late)? })
     }
 
     /// Returns as soon as the download begins.

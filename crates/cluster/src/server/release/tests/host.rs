@@ -1,5 +1,4 @@
-//! A server on 127.0.0.1 that offers its files in the same layout as HashiCorp. It can fail in several
-//! ways.
+//! A server on 127.0.0.1 that offers the files of releases. It can fail in several ways.
 
 use rustls::ServerConfig;
 use std::collections::HashMap;

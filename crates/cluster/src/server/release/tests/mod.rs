@@ -1,9 +1,10 @@
-//! Tests with Vault from a real server on 127.0.0.1. No other address occurs here, so none can be contacted.
+//! Tests with releases from a real server on 127.0.0.1. No other address is contacted.
 
 mod host;
+mod openbao;
 
 use super::fetch::Fetcher;
-use super::{ReleaseError, build_name};
+use super::{Layout, ReleaseError};
 use crate::server::options::VaultReleases;
 use crate::server::{Origin, Product, ProvisionOptions, ServerBinary, ServerError, platform, provision};
 use host::{Host, Reply};
@@ -21,7 +22,7 @@ use zip::write::SimpleFileOptions;
 const LIST: &str = "1.21.1/vault_1.21.1_SHA256SUMS";
 
 fn file(version: &str) -> String {
-    format!("vault_{version}_{}.zip", build_name(&platform()).unwrap())
+    Layout::new(Product::Vault, version, &platform()).unwrap().archive
 }
 
 fn zip(name: &str, says: &str) -> Vec<u8> {
@@ -123,6 +124,7 @@ fn a_version_is_downloaded_once_and_then_used_from_the_cache() {
     assert_eq!(first.path, world.installed("1.21.1"));
     assert_eq!(fs::metadata(&first.path).unwrap().permissions().mode() & 0o777, 0o755);
     assert!(first.is_official());
+    assert!(first.provenance().contains("downloaded from the mirror 127.0.0.1:"), "{}", first.provenance());
     assert!(heard.contains("signature was not checked: VAULTQUAKE_VAULT_KEY"), "{heard}");
     assert_eq!(world.host.asked(), ["vault_1.21.1_SHA256SUMS".to_owned(), file("1.21.1")]);
     world.assert_clean("1.21.1");
@@ -255,8 +257,9 @@ fn https_takes_a_certificate_that_this_machine_trusts() {
 
     let releases = VaultReleases::at(host.address.replace("127.0.0.1", "localhost"));
     let fetched = |roots, name| {
-        let fetcher = Fetcher::new(releases.folder("1.0.0").unwrap(), roots, Duration::from_secs(20));
-        fetcher.unwrap().small_file(name)
+        let fetcher =
+            Fetcher::new(releases.folder(Product::Vault, "1.0.0").unwrap(), roots, Duration::from_secs(20));
+        fetcher.unwrap().small_file(name, Duration::from_secs(20))
     };
     let mut roots = RootCertStore::empty();
     roots.add(certificate).unwrap();
@@ -271,19 +274,20 @@ fn https_takes_a_certificate_that_this_machine_trusts() {
 
 #[test]
 fn the_environment_names_a_mirror_and_a_key() {
-    let from_variables =
-        |mirror: &str, key: &str| VaultReleases::from_variables(Some(mirror.into()), Some(key.into()));
+    let from_variables = |mirror: &str, key: &str| {
+        VaultReleases::from_variables(Product::Vault, Some(mirror.into()), Some(key.into()))
+    };
     let none = from_variables("", "");
-    assert_eq!((none.address.as_str(), none.key), (super::OFFICIAL, None));
+    assert_eq!((none.address.as_str(), none.key), ("https://releases.hashicorp.com/vault", None));
     let both = from_variables("http://127.0.0.1:0/a/", "/k.asc");
-    assert_eq!(both.folder("1.0.0").unwrap().as_str(), "http://127.0.0.1:0/a/1.0.0/");
+    assert_eq!(both.folder(Product::Vault, "1.0.0").unwrap().as_str(), "http://127.0.0.1:0/a/1.0.0/");
     assert_eq!(both.key, Some("/k.asc".into()));
     for (mirror, reason) in [
         ("mirror.example/vault", "relative URL"),
         ("ftp://mirror.example/vault", "neither with http://"),
         ("https://me:secret@mirror.example/vault?x=1", "can follow"),
     ] {
-        let error = from_variables(mirror, "").folder("1.0.0").unwrap_err().to_string();
+        let error = from_variables(mirror, "").folder(Product::Vault, "1.0.0").unwrap_err().to_string();
         assert!(
             error.contains(reason) && error.contains("/VERSION/") && !error.contains("secret"),
             "{error}"
