@@ -11,6 +11,9 @@
 mod accepted_differences;
 mod blueprint;
 mod calendar;
+mod changed_files;
+mod changed_settings;
+mod changes;
 mod command;
 mod file_obstacles;
 mod obstacles;

@@ -1,9 +1,9 @@
-//! `rehearse --ready`: whether a running cluster is still the one that was rehearsed, and fit to begin or to
-//! go on. It sends only GET.
+//! `rehearse --ready`: whether a running cluster and its files are still those that were rehearsed, and
+//! whether the cluster is fit to begin or to go on. It sends only GET.
 
 use super::obstacles::{Obstacle, is_other_version, obstacle, obstacles};
+use super::{changed_files, changed_settings};
 use serde_json::{Value, json};
-use std::collections::BTreeSet;
 use std::path::Path;
 use vaultquake_client::Client;
 use vaultquake_collect::{Target, collect};
@@ -19,17 +19,19 @@ use vaultquake_intake::running::{Member, Record};
 use vaultquake_model::Verdict::{Fail, Inconclusive, Pass};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Acceptance, PlannedNode, Provenance, ResourceKind, bail, enterprise_edition};
+use vaultquake_model::{Acceptance, PlannedNode, bail, enterprise_edition};
 use vaultquake_rehearsal::plan::{looks_nodes_up, write_instructions};
 use vaultquake_rehearsal::report;
 use vaultquake_rehearsal::verdict::forget_record;
 use vaultquake_rehearsal_model::{
-    PlannedCluster, RehearsalReport, Seen, UpgradeMethod, UpgradePlan, UpgradeReport,
+    PlannedCluster, RehearsalReport, UpgradeMethod, UpgradePlan, UpgradeReport,
 };
 use vaultquake_report::document::{self, ParagraphKind::Normal, banner, group, list};
 
 const AGAIN: &str = "Rehearse again with a new record and a new snapshot.";
 const PAGE: &str = "today";
+/// The terminal lists so many findings. The JSON has all.
+const SHOWN_MAX: usize = 30;
 
 struct Today {
     record: Record,
@@ -38,19 +40,39 @@ struct Today {
     leader: Value,
     /// The servers of Raft by their ids, as autopilot sees them.
     servers: Value,
-    /// The tables of secrets engines and of auth methods; `Null` if the token may not read it.
-    mount_tables: [Value; 2],
 }
 
 pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, CommandError> {
     let (mut sheet, mut plan) = read(folder).context("--ready").map_err(usage)?;
-    let today = runtime().map_err(CommandError::setup)?.block_on(read_cluster())?;
+    let runtime = runtime().map_err(CommandError::setup)?;
+    let (today, client) = runtime.block_on(read_cluster())?;
     let versions = [&*sheet.copy.from.version, &*sheet.copy.to.version];
     let mut found = differences(&sheet.copy, &plan, &today);
     found.extend(obstacles(&today.record, &versions, plan.cluster.non_voter_count()));
     found.extend(name_leader(&mut plan.cluster, &today, &sheet.copy));
     found.extend(mark_upgraded(&mut plan.cluster, &today, &sheet.copy.to.version));
-    found.extend(of_earlier_release(&plan.cluster, sheet.twin.as_ref()));
+    let mut scope = vec!["This check covers the cluster's version and voters.".to_owned()];
+    if let Some(files) = &plan.cluster.files {
+        let here = std::env::current_dir().map_err(CommandError::setup)?;
+        let (changed, compared_in) = changed_files::compare(files, &here);
+        found.extend(changed);
+        if !files.present.digests.is_empty() {
+            scope.push(format!("It covers your files, as seen from {}.", compared_in.display()));
+        }
+        let comparison = SettingsComparison::choose(&plan, &today, &sheet.copy);
+        if let SettingsComparison::Whole | SettingsComparison::DuringUpgrade = comparison {
+            let has_begun = comparison == SettingsComparison::DuringUpgrade;
+            let run = RunFolder::at(folder);
+            let compared = changed_settings::compare(&client, &plan.cluster.settings, has_begun, &run);
+            found.extend(runtime.block_on(compared));
+        }
+        scope.push(comparison.in_words().to_owned());
+    } else {
+        let what = "An earlier release of Vaultquake made this rehearsal, and kept no digests of your files \
+                    and policies, so changes to them cannot be found.";
+        let advice = "Rehearse again. If the upgrade has begun, go on with the page of the rehearsal.";
+        found.push(obstacle("", Inconclusive, what.into(), advice));
+    }
     found.retain(|(name, _)| !accepted.iter().any(|entry| entry.what.names_obstacle(name)));
     let certificates = today.record.certificates.iter();
     for (what, _) in certificates.filter_map(|certificate| certificate.ending(today.record.collected_at)) {
@@ -71,14 +93,14 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
         );
     }
     let verdict = found.iter().map(|(_, finding)| finding.verdict).max().unwrap_or(Pass);
-    let scope = match plan.procedure.cluster_id {
-        Some(_) => "Its id, version, voters and mounts were compared, but not its policies, roles or files.",
-        None => "Only its version and voters were compared, because the rehearsal had no snapshot.",
-    };
-    let body = group![
-        list(found.iter().map(|(_, it)| format!("{} {}", it.what, it.advice))),
-        Normal.text(format!("{scope} Look at the disks of the standbys yourself.")),
-    ];
+    let mut shown: Vec<_> = found.iter().map(|(_, it)| format!("{} {}", it.what, it.advice)).collect();
+    if shown.len() > SHOWN_MAX {
+        shown.truncate(SHOWN_MAX);
+        shown.push(format!("`--format json` lists all {} findings.", found.len()));
+    }
+    let scope = scope.join(" ");
+    let body =
+        group![list(shown), Normal.text(format!("{scope} Look at the disks of the standbys yourself."))];
     let word = if verdict == Pass { "READY" } else { "NOT READY" };
     outln!(
         "{}",
@@ -113,6 +135,49 @@ pub(super) fn check(folder: &Path, accepted: &[Acceptance]) -> Result<Exit, Comm
     }
     outln!("the steps for today's leader: {}.html", folder.join(PAGE).display());
     Ok(Exit::Pass)
+}
+
+/// How far the cluster's settings can be compared with those of the snapshot.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum SettingsComparison {
+    Whole,
+    DuringUpgrade,
+    /// The new version changes mounts and built-in policies itself, and the upgrade can only be finished.
+    NewVersionLeads,
+    /// Every setting would differ, which hides the one finding that matters.
+    OtherCluster,
+    NoSnapshot,
+}
+
+impl SettingsComparison {
+    fn choose(plan: &UpgradePlan, today: &Today, sheet: &UpgradeReport) -> Self {
+        let upgraded = upgraded(&today.record, &sheet.to.version);
+        match &plan.procedure.cluster_id {
+            None => Self::NoSnapshot,
+            Some(id) if today.cluster_id != **id => Self::OtherCluster,
+            _ if upgraded.is_empty() => Self::Whole,
+            _ if today.record.nodes.first().is_some_and(|leader| upgraded.contains(&&*leader.node)) => {
+                Self::NewVersionLeads
+            }
+            _ => Self::DuringUpgrade,
+        }
+    }
+
+    fn in_words(self) -> &'static str {
+        match self {
+            Self::Whole => {
+                "It covers namespaces, mounts, policies, roles and groups, but not secrets, entities, audit \
+                 devices or the connections of mounts to other systems."
+            }
+            Self::DuringUpgrade => {
+                "The upgrade has begun, so it covers only the texts of policies and the names of mounts, roles \
+                 and groups."
+            }
+            Self::NewVersionLeads => "The new version leads already, so it covers no mount, policy or role.",
+            Self::OtherCluster => "The cluster id differs, so it covers no mount, policy or role.",
+            Self::NoSnapshot => "The rehearsal had no snapshot, so it covers no mount, policy or role.",
+        }
+    }
 }
 
 /// The ids of the members that have the new version.
@@ -166,21 +231,6 @@ fn mark_replaced(cluster: &mut PlannedCluster, today: &Today, upgraded: &[&str])
     }
 }
 
-/// Such a plan does not say on which platform it is, and was not compared with the rules.
-fn of_earlier_release(cluster: &PlannedCluster, twin: Option<&Provenance>) -> Option<Obstacle> {
-    if cluster.platform.is_some() {
-        return None;
-    }
-    let what = "This plan was made before Vaultquake read platforms.".to_owned();
-    // These stored words are all that such a plan has of its containers.
-    let has_image = twin.iter().flat_map(|twin| &twin.stand_ins).any(|part| part.contains("for your image"));
-    Some(if cluster.method == UpgradeMethod::InPlace && !has_image {
-        obstacle("", Pass, what, "Its steps are for machines with systemd. For containers, rehearse again.")
-    } else {
-        obstacle("platform", Inconclusive, what, "Rehearse again, because it may have missed a risk.")
-    })
-}
-
 /// Steps that take another node for the leader would stop the real one first.
 fn name_leader(cluster: &mut PlannedCluster, today: &Today, sheet: &UpgradeReport) -> Option<Obstacle> {
     let leader = today.record.nodes.first().map_or("", |report| &report.node);
@@ -232,7 +282,7 @@ fn read(folder: &Path) -> Result<(RehearsalReport, UpgradePlan)> {
     }
 }
 
-async fn read_cluster() -> Result<Today, CommandError> {
+async fn read_cluster() -> Result<(Today, Client), CommandError> {
     let console = Console::new();
     let (connection, token) =
         Connection::for_reading(None, [None; 2], &mut |text| console.line(text)).await?;
@@ -247,21 +297,10 @@ async fn read_cluster() -> Result<Today, CommandError> {
     let read = async |path, key: &str| {
         client.get(path).await.map(|response| response.body[key].clone()).unwrap_or_default()
     };
-    let mount_tables = [read("sys/mounts", "data").await, read("sys/auth", "data").await];
     let leader = client.get("sys/leader").await.map(|response| response.body).unwrap_or_default();
     let servers = read("sys/storage/raft/autopilot/state", "data").await["servers"].take();
-    Ok(Today {
-        record,
-        leader,
-        servers,
-        cluster_id: read("sys/seal-status", "cluster_id").await,
-        mount_tables,
-    })
-}
-
-/// Every cluster has these, and no inventory lists them.
-fn built_in(kind: ResourceKind) -> &'static [&'static str] {
-    if kind == ResourceKind::Auth { &["token"] } else { &["cubbyhole", "identity", "sys"] }
+    let cluster_id = read("sys/seal-status", "cluster_id").await;
+    Ok((Today { record, cluster_id, leader, servers }, client))
 }
 
 fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<Obstacle> {
@@ -327,30 +366,13 @@ fn differences(sheet: &UpgradeReport, plan: &UpgradePlan, today: &Today) -> Vec<
             obstacle("", Pass, "The server lists no disk.".into(), "Look at that of each node yourself.");
         found.push(if is_refused { unread("disks") } else { unlisted });
     }
-    let Some(id) = &plan.procedure.cluster_id else { return found };
-    if today.cluster_id != **id {
+    if plan.procedure.cluster_id.as_ref().is_some_and(|id| today.cluster_id != **id) {
         found.push(obstacle(
             "id",
             Fail,
             "It does not show the cluster id of the snapshot.".into(),
             "Check VAULT_ADDR.",
         ));
-    }
-    for (kind, table) in [ResourceKind::Mount, ResourceKind::Auth].into_iter().zip(&today.mount_tables) {
-        // The new version may add mounts of its own.
-        let rehearsed =
-            sheet.things.iter().filter(|row| row.kind == kind && (has_begun || row.before != Seen::Missing));
-        let rehearsed: BTreeSet<_> = rehearsed.map(|row| &*row.path).collect();
-        if table.is_null() {
-            found.push(unread(&format!("{}s", kind.words())));
-        }
-        let paths = table.as_object().into_iter().flatten().map(|(path, _)| path.trim_end_matches('/'));
-        for name in paths
-            .filter(|path| !rehearsed.contains(path) && !built_in(kind).contains(path))
-            .map(|path| format!("{} {path}", kind.words()))
-        {
-            found.push(differs(&name, format!("The {name} was not rehearsed.")));
-        }
     }
     found
 }
@@ -368,7 +390,6 @@ mod tests {
             cluster_id: Value::Null,
             leader: json!({ "leader_address": "https://b:8200", "leader_cluster_address": "https://c.internal:8201" }),
             servers: Value::Null,
-            mount_tables: Default::default(),
         };
         let sheet =
             vaultquake_rehearsal::verdict::judge(&vaultquake_rehearsal_model::testing::copy_facts(), false);
@@ -402,13 +423,8 @@ mod tests {
         let id = record.members[1].id.clone();
         let marked = |address: &str| {
             let servers = json!({ &id: { "address": address } });
-            let today = Today {
-                record: record.clone(),
-                servers,
-                cluster_id: Value::Null,
-                leader: Value::Null,
-                mount_tables: Default::default(),
-            };
+            let today =
+                Today { record: record.clone(), servers, cluster_id: Value::Null, leader: Value::Null };
             let nodes =
                 ["vault.a.corp", "vault.b.corp"].map(|host| PlannedNode::placeholder(host.into())).into();
             let mut cluster = PlannedCluster { nodes, ..Default::default() };
@@ -419,17 +435,24 @@ mod tests {
     }
 
     #[test]
-    fn a_plan_of_an_earlier_release_is_ready_only_for_machines() {
-        let verdict = |method, stand_in: &str| {
-            let twin = Provenance { stand_ins: vec![stand_in.into()], ..Default::default() };
-            of_earlier_release(&PlannedCluster { method, ..Default::default() }, Some(&twin))
-                .unwrap()
-                .1
-                .verdict
+    fn settings_are_compared_until_the_new_version_leads() {
+        let sheet =
+            vaultquake_rehearsal::verdict::judge(&vaultquake_rehearsal_model::testing::copy_facts(), false);
+        let mut plan = UpgradePlan::default();
+        plan.procedure.cluster_id = Some("one".into());
+        let chosen = |has_new_version: fn(bool) -> bool| {
+            let mut record = Record::parse("sound.yaml".as_ref(), Record::EXAMPLE).unwrap();
+            for member in &mut record.members {
+                let side =
+                    if has_new_version(member.id == record.nodes[0].node) { &sheet.to } else { &sheet.from };
+                member.version = Some(side.version.clone());
+            }
+            let today = Today { record, cluster_id: "one".into(), leader: Value::Null, servers: Value::Null };
+            SettingsComparison::choose(&plan, &today, &sheet)
         };
-        assert_eq!(verdict(UpgradeMethod::InPlace, "made-up data"), Pass);
-        assert_eq!(verdict(UpgradeMethod::InPlace, "the server's program for your image"), Inconclusive);
-        assert_eq!(verdict(UpgradeMethod::Pods, "made-up data"), Inconclusive);
+        assert_eq!(chosen(|_| false), SettingsComparison::Whole);
+        assert_eq!(chosen(|leads| !leads), SettingsComparison::DuringUpgrade);
+        assert_eq!(chosen(|leads| leads), SettingsComparison::NewVersionLeads);
     }
 
     #[test]
@@ -445,14 +468,11 @@ mod tests {
             |id: &String| PlannedNode { raft_id: Some(id.clone()), ..PlannedNode::placeholder(id.clone()) };
         plan.cluster.nodes = record.voters().map(|voter| node(&voter.id)).collect();
         let found = |edit: fn(&mut Today)| {
-            let mount_tables =
-                [json!({ "sys/": {}, "secret/": {} }), json!({ "token/": {}, "approle/": {} })];
             let mut today = Today {
                 record: record.clone(),
                 cluster_id: "one".into(),
                 leader: Value::Null,
                 servers: Value::Null,
-                mount_tables,
             };
             edit(&mut today);
             differences(&sheet, &plan, &today).into_iter().map(|(name, _)| name).collect::<String>()
@@ -462,7 +482,5 @@ mod tests {
         assert_eq!(found(|it| it.record.version = Some("9.0.0".into())), "version");
         assert_eq!(found(|it| it.record.seal = Some("shamir".into())), "seal");
         assert_eq!(found(|it| it.record.members[0].id = "other".into()), "voters");
-        assert_eq!(found(|it| it.mount_tables[0]["new/"] = json!({})), "secrets engine new");
-        assert_eq!(found(|it| it.mount_tables[1] = Value::Null), "auth methods");
     }
 }

@@ -2,6 +2,7 @@
 //! sheet.
 
 use super::accepted_differences::{self, ACCEPT};
+use super::changed_settings::write_policy;
 use super::scenario_run::request;
 use std::path::Path;
 use std::sync::Arc;
@@ -131,6 +132,11 @@ fn write_sheet(sheet: &RehearsalReport, folder: &RunFolder, out: &Path) -> Resul
     written?;
     let shown = out.join(folder.root().file_name().unwrap_or_default());
     outln!("sheet: {}", shown.join(HTML).display());
+    if let Some(plan) = &sheet.plan
+        && !sheet.copy.paths_hidden
+    {
+        write_policy(folder, &plan.cluster.settings)?;
+    }
     if let Some(text) = accepted_differences::proposal(sheet) {
         folder.write_whole(ACCEPT, text.as_bytes())?;
         outln!("entries for --accept: {}", shown.join(ACCEPT).display());

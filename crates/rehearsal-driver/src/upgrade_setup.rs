@@ -1,9 +1,11 @@
 //! Makes the run of a rehearsal from its twin: the steps that fit the team's way, and what comes with the new
 //! version.
 
+use super::changed_files::{file_set, fingerprint};
 use super::file_obstacles::Files;
 use super::obstacles::{downgrade, lacking_mlock, obstacles};
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::Arc;
 use vaultquake_driver::client_programs::{SearchPath, find_programs};
 use vaultquake_driver::cluster_description::ClusterDescription;
@@ -119,6 +121,14 @@ impl Upgrade<'_> {
                 self.terminal.line(&format!("this will prevent a GO: {}", finding.what));
             }
         }
+        let written = review.version_lines.iter().map(|lines| &lines.written);
+        let versions = written.chain([&from.version, &to.version]).filter_map(|it| it.split('+').next());
+        let sets = [
+            file_set(Some(self.sources), &self.options.config),
+            file_set(next, self.options.to_plugins.as_slice()),
+        ];
+        let env = self.options.like.env.clone();
+        let files = fingerprint(Path::new("."), env, versions.map(str::to_owned).collect(), sets)?;
         let balancer = self.twin.spec.balancer.as_ref();
         Ok(PlannedCluster {
             name: self.twin.name().map(str::to_owned),
@@ -131,6 +141,7 @@ impl Upgrade<'_> {
                 || self.sources.deployment().is_some_and(Deployment::is_enterprise),
             cautions: review.cautions,
             findings_of_record,
+            files: Some(files),
             ..planned_cluster(self.sources)
         })
     }

@@ -32,6 +32,8 @@ pub struct RehearsalFacts {
     pub obstacles: Vec<(String, crate::CopyFinding)>,
     /// The cluster had made-up data, so no inventories and no requests were compared.
     pub lacks_snapshot: bool,
+    /// The digests of the restored snapshot's settings, until they become part of `plan`.
+    pub settings: crate::SettingFingerprints,
     /// Without its instructions.
     pub plan: Option<crate::UpgradePlan>,
     /// The excuses that the verdict of the run under load has used.

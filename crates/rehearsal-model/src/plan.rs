@@ -1,6 +1,7 @@
 //! The plan of an upgrade: the steps that ran, with the names of the team's nodes.
 
 use crate::platform::{Platform, VersionLines};
+use crate::{FileFingerprints, SettingFingerprints};
 use serde::{Deserialize, Serialize};
 use vaultquake_model::{BalancerHandling, PlannedNode, RestartTrial, Rollback, RollbackMethod, Span};
 
@@ -57,6 +58,12 @@ pub struct PlannedCluster {
     /// The findings that are about the cluster's state in its record. `--ready` looks at that state again.
     #[serde(default)]
     pub findings_of_record: Vec<String>,
+    /// `None` if the names are hidden, and in a plan from before `--ready` compared files.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub files: Option<FileFingerprints>,
+    /// Those of the snapshot. They are empty without one.
+    #[serde(default, skip_serializing_if = "SettingFingerprints::is_empty")]
+    pub settings: SettingFingerprints,
 }
 
 impl PlannedCluster {

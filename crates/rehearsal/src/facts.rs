@@ -16,8 +16,8 @@ use vaultquake_model::{
 };
 use vaultquake_policy::{Observation, SafetyViolation, decide, safety_violations};
 use vaultquake_rehearsal_model::{
-    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, RehearsalFacts, SnapshotFacts, StageLogs,
-    UpgradePlan,
+    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, PlannedCluster, RehearsalFacts, SnapshotFacts,
+    StageLogs, UpgradePlan,
 };
 
 /// The judged run that has upgraded the copy under load.
@@ -102,7 +102,9 @@ fn add_sources(seen: &mut RehearsalFacts, run: &RunPlan, rehearsal: &Rehearsal) 
         seen.config_changes = Some(Vec::new());
     }
     seen.obstacles.clone_from(&rehearsal.obstacles);
-    seen.plan = rehearsal.cluster.clone().map(|cluster| UpgradePlan { cluster, ..UpgradePlan::default() });
+    let settings = std::mem::take(&mut seen.settings);
+    let cluster = rehearsal.cluster.clone().map(|cluster| PlannedCluster { settings, ..cluster });
+    seen.plan = cluster.map(|cluster| UpgradePlan { cluster, ..UpgradePlan::default() });
 }
 
 fn add_run(

@@ -13,6 +13,11 @@ impl Sources {
         self.deployment.as_ref()
     }
 
+    /// The files and folders from which the deployment was read.
+    pub fn paths(&self) -> &[std::path::PathBuf] {
+        &self.paths
+    }
+
     /// A platform has commands only for the ways of upgrading that are usual on it.
     pub fn platform(&self) -> Platform {
         let Some(deployment) = &self.deployment else { return Platform::Machines { unit: None } };

@@ -2,6 +2,7 @@
 
 mod pairs;
 mod pods;
+mod ready;
 pub mod team;
 mod upgrade_plan;
 
@@ -27,6 +28,7 @@ pub fn run_all(group: &mut Group) {
         group
             .trial("gets_new_plugins_with_the_new_version", has_namespaces, |()| upgrade_plan::new_plugins()),
         group.trial("plans_nothing_with_broken_files", has_namespaces, |()| upgrade_plan::broken_new_files()),
+        group.trial("is_not_ready_after_a_change", has_namespaces, |()| ready::finds_what_has_changed()),
         group.trial("loses_requests_unless_drained", has_namespaces, |()| {
             upgrade_plan::drained_restart("ignore", true)
         }),

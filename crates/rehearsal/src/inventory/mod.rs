@@ -2,4 +2,6 @@
 
 pub mod collect;
 
+pub mod fingerprints;
+
 pub mod logs;

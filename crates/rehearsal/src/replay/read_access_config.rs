@@ -4,14 +4,12 @@
 use super::compared_server::{Server, for_each};
 use super::policy_parser::{self, Rule, TemplateValues};
 use super::request::{strings, text};
+use crate::inventory::fingerprints::ROLE_FOLDERS;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 use vaultquake_rehearsal_model::{Gap, RoleName};
-
-/// Where auth methods keep whatever gives policies to those who log in.
-const ROLE_FOLDERS: [&str; 7] = ["role", "roles", "users", "groups", "certs", "map/teams", "map/users"];
 
 pub type Gaps = BTreeMap<Gap, BTreeSet<String>>;
 

@@ -8,6 +8,7 @@ mod touched_entries;
 mod user_script;
 
 use crate::copy::{CopiedCluster, SingleNode, cause_of, lift_quotas};
+use crate::inventory::fingerprints;
 use crate::replay::{Change, Clients, Server, TouchedStore};
 use crate::sandbox::{Installed, Rehearsal, Sandbox};
 use serde_json::Value;
@@ -195,7 +196,9 @@ impl<'s> Sides<'s> {
         let (operator, quotas) = restored.map_err(|error| Aborted { by: cause_of(&error), ..ours(error) })?;
         let within = (Duration::from_secs(60) + 4 * began.elapsed()).min(OPENS_WITHIN);
         seen.facts.quotas_lifted.extend(quotas.keys().cloned());
-        if seen.facts.rehearsed != Rehearsed::Upgrade {
+        if seen.facts.rehearsed == Rehearsed::Upgrade {
+            seen.facts.settings = fingerprints::take(&operator).await;
+        } else {
             let before =
                 copied.inventory("inventory after the restore", &operator, progress).await.map_err(ours)?;
             seen.before = Some(before);

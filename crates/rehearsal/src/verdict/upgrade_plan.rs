@@ -87,6 +87,8 @@ fn hide_names(UpgradePlan { cluster, procedure, .. }: &mut UpgradePlan, names: &
     cluster.sealed_namespaces.clear();
     cluster.version_lines = None;
     cluster.findings_of_record.clear();
+    cluster.files = None;
+    cluster.settings.clear();
     cluster.admin_socket = cluster.admin_socket.as_ref().map(|_| "/SOCKET".into());
     for (number, node) in (1..).zip(&mut cluster.nodes) {
         names.path(node.name());
