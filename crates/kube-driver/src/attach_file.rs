@@ -3,7 +3,7 @@
 
 use super::address_watcher::AddressWatcher;
 use super::connect::{open, runtime, setup_failed};
-use super::fault_preflight::check_faults;
+use super::fault_preflight::{TRIED_IMAGE, check_faults};
 use super::preflight::{Obstacle, Verification};
 use super::preflight_plan::{check_connection_options, plan};
 use serde_json::{Value, json};
@@ -19,7 +19,7 @@ use vaultquake_driver::writable_folders::check_out;
 use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubecheck::resources::{items, node_of};
 use vaultquake_kubernetes::api::KubeApi;
-use vaultquake_kubernetes::hook::has_chaos_mesh;
+use vaultquake_kubernetes::hook::{has_chaos_mesh, permit};
 use vaultquake_kubernetes::live_resources;
 use vaultquake_kubernetes::pod_hosts_file::refresh;
 use vaultquake_kubernetes::rbac_role::further_runners;
@@ -168,8 +168,15 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, CommandError> {
         let api = open(&options.place).await?;
         let resources = live_resources::read(&api).await.map_err(setup_failed)?;
         let layout = Installation::find(&resources, options.place.statefulset.as_deref()).map_err(usage)?;
+        // Hooks check the namespace's label themselves, but faults such as `step-down` run no hook.
+        if let Some(id) = &options.disposable
+            && planned.iter().any(|planned| planned.scenario.possible_steps().next().is_some())
+        {
+            permit(&api, id).await.map_err(usage)?;
+        }
         check_features(&api, options).await?;
-        check_faults(&api, &layout, args, &planned).await?;
+        let image = check_faults(&api, &layout, args, &planned).await?;
+        std::fs::write(folder.join(TRIED_IMAGE), image.unwrap_or_default()).map_err(setup_failed)?;
         let name = format!("{}-{}", layout.namespace(), layout.name());
         let identity = options.client_cert.clone().zip(options.client_key.clone());
         let preflight = plan(&api, &layout, options, &planned, options.ca_cert.clone(), identity).await?;

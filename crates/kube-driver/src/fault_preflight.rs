@@ -19,19 +19,22 @@ use vaultquake_model::{FaultKind, Step, Target, bail};
 
 /// An image of Vault has 500 MB.
 const PULLED_WITHIN: Duration = Duration::from_secs(300);
+/// The file beside the addresses that tells the hook `upgrade` which image has passed its trial.
+pub const TRIED_IMAGE: &str = "tried-image";
 
+/// Returns the image of an upgrade, once it is known to be usable.
 pub async fn check_faults(
     api: &KubeApi,
     servers: &Installation<'_>,
     args: &RunOptions,
     planned: &[LoadedScenario],
-) -> Result<(), CommandError> {
+) -> Result<Option<String>, CommandError> {
     let steps: Vec<Step> = planned.iter().flat_map(|planned| planned.scenario.possible_steps()).collect();
     let drained: Vec<&Target> =
         steps.iter().filter(|step| step.fault == FaultKind::Drain).map(|step| &step.target).collect();
     // Without the consents, the run itself skips or refuses these scenarios.
     if args.kube.disposable.is_none() {
-        return Ok(());
+        return Ok(None);
     }
     if !drained.is_empty() && !args.kube.drain.is_empty() {
         check_drains(api, servers, &args.kube, &drained).await?;
@@ -42,9 +45,9 @@ pub async fn check_faults(
         return Err(usage(reason));
     }
     if steps.iter().any(|step| step.fault == FaultKind::Upgrade) {
-        check_upgrade(api, servers, args, planned.len() > 1).await?;
+        return check_upgrade(api, servers, args, planned.len() > 1).await;
     }
-    Ok(())
+    Ok(None)
 }
 
 /// What Kubernetes refuses or fails to do is no mistake on the command line.
@@ -131,7 +134,7 @@ async fn check_the_pod_may_drain(api: &KubeApi, options: &KubeOptions) -> Result
         // If the role cannot be read, the drain itself will say it, before it changes anything.
         _ => return Ok(()),
     }
-    let nodes: String = options.drain.iter().map(|node| format!(" --node {node}")).collect();
+    let nodes: String = options.drain.iter().map(|node| format!(" --drain {node}")).collect();
     let context = options.place.context.as_deref().unwrap_or_default();
     let namespace = &api.namespace;
     let context = vaultquake_driver::shell::shell_quote(context);
@@ -146,14 +149,14 @@ async fn check_upgrade(
     servers: &Installation<'_>,
     args: &RunOptions,
     is_one_of_several: bool,
-) -> Result<(), CommandError> {
+) -> Result<Option<String>, CommandError> {
     let to = version_for_hooks(args).map_err(|error| usage(error.why))?;
     let product = if to.is_vault() { Product::Vault } else { Product::OpenBao };
     let named = args.kube.to_image.as_deref();
     if named.is_none() && product != servers.product {
         // Nobody has asked for this upgrade. The run refuses that scenario, and goes on with the others.
         if is_one_of_several && args.to.is_none() {
-            return Ok(());
+            return Ok(None);
         }
         let reason = format!(
             "the servers' image {} is {}, and the upgrade is to {}@{}; name the version with --to, as in \
@@ -189,7 +192,7 @@ async fn check_upgrade(
             servers.image()
         );
     }
-    Ok(())
+    Ok(Some(image.to_string()))
 }
 
 #[cfg(test)]

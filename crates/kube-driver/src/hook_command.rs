@@ -2,6 +2,7 @@
 
 use super::application_hook::applications;
 use super::connect::runtime;
+use super::fault_preflight::TRIED_IMAGE;
 use super::node_hooks::host_hook;
 use std::env::var;
 use std::path::{Path, PathBuf};
@@ -77,8 +78,8 @@ async fn done(options: &KubeHookOptions) -> Result<String, KubeError> {
         // In a runner pod, the command outside has tried the image.
         "upgrade" if order.owner.is_none() => {
             let began = Instant::now();
-            let remark = try_image(&api, &order).await?;
-            run(&api, "upgrade", &Order { spent: began.elapsed(), ..order }).await? + &remark
+            try_image(&api, &order, folder).await?;
+            run(&api, "upgrade", &Order { spent: began.elapsed(), ..order }).await?
         }
         hook => run(&api, hook, &order).await?,
     };
@@ -89,22 +90,28 @@ async fn done(options: &KubeHookOptions) -> Result<String, KubeError> {
     Ok(evidence)
 }
 
-/// An attach file has no earlier moment to try the image of an upgrade. A hook cannot wait for a slow
-/// registry, so only an image that is known to be wrong is refused. Returns the end of the evidence.
-async fn try_image(api: &KubeApi, order: &Order<'_>) -> Result<String, KubeError> {
+/// An attach file has no earlier moment to try the image of an upgrade. The change is for good, so an image
+/// that could not be tried is refused too.
+async fn try_image(api: &KubeApi, order: &Order<'_>, folder: &Path) -> Result<(), KubeError> {
     permit(api, order.cluster_id).await?;
     let set = set_of(api, order.pod).await?;
     let servers = servers_in(&set)?;
     let image = image_of_upgrade(&servers, order.image, order.version)?;
-    if servers.image() == image.to_string() {
-        return Ok(String::new());
+    let was_tried = std::fs::read_to_string(folder.join(TRIED_IMAGE)).is_ok_and(|it| it == image.to_string());
+    if was_tried || servers.image() == image.to_string() {
+        return Ok(());
     }
     let wanted = Wanted { image: &image, product: None, version: order.version };
-    match image_trial::run(api, &servers, &wanted, IMAGE_TRIED_WITHIN).await {
-        Ok(_) => Ok(String::new()),
-        Err(failure @ TrialFailure::NotTried(_)) => Ok(format!("; {failure}")),
-        Err(failure) => {
-            Err(KubeError::failed(&format!("the StatefulSet {} is not changed", servers.name()), failure))
+    let Err(failure) = image_trial::run(api, &servers, &wanted, IMAGE_TRIED_WITHIN).await else {
+        return Ok(());
+    };
+    let way_out = match failure {
+        TrialFailure::NotTried(_) => {
+            "; use `--backend kubernetes`, which waits longer for the image, or put it into the chart's values \
+             first if you know that it is right"
         }
-    }
+        TrialFailure::Unfit(_) | TrialFailure::Interrupted => "",
+    };
+    let unchanged = format!("the StatefulSet {} is not changed", servers.name());
+    Err(KubeError::failed(&unchanged, format!("{failure}{way_out}")))
 }

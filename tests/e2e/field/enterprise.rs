@@ -1,4 +1,5 @@
-//! A real cluster behind proxies that respond like Enterprise: what is refused, and a leader kill as on HCP.
+//! A real cluster behind proxies that respond like Enterprise: what is refused, and a leader kill without
+//! autopilot.
 
 use super::enterprise_proxy::{self, Mode, Shared};
 use super::fixture::{ENDS_WITHIN, LEADER_KILL, Servers, UPGRADE};
@@ -19,13 +20,14 @@ pub fn is_understood(vault: PathBuf) -> Result<(), Failed> {
         (Mode::Enterprise, UPGRADE, &["--to", "vault@2.0.2"], "write --to vault@2.0.2+ent"),
         (Mode::Enterprise, UPGRADE, &["--to", "vault@2.0.2+ent"], "automated upgrade migration is on"),
         (Mode::Restricted, UPGRADE, &["--to", "vault@2.0.2+ent"], "not known whether automated upgrade"),
+        (Mode::Restricted, LEADER_KILL, &[], "may not read sys/storage/raft/configuration"),
         (Mode::Old, UPGRADE, &["--to", "openbao@2.7.2"], "the nodes are vault and would become openbao"),
     ] {
         *shared.mode.lock().unwrap() = mode;
         servers.refuses(scenario, arguments, expected);
     }
 
-    *shared.mode.lock().unwrap() = Mode::Restricted;
+    *shared.mode.lock().unwrap() = Mode::OnlyMembers;
     servers.run(LEADER_KILL, &[]).end(ENDS_WITHIN).expect_code(0);
     let folder = &find_runs(&servers.place)[0];
     let result = result(folder);

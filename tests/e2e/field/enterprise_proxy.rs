@@ -23,6 +23,8 @@ pub enum Mode {
     Zones,
     /// As on HCP: the token may not read what concerns the whole cluster.
     Restricted,
+    /// Of what concerns the whole cluster, the token may read only the list of Raft's members.
+    OnlyMembers,
     /// The community edition, before it had the field `enterprise`.
     Old,
 }
@@ -71,7 +73,10 @@ async fn respond(
     match uri.path().trim_start_matches("/v1/") {
         "sys/health" => health(mode, uri.query().unwrap_or_default(), &mut status, &mut body),
         "sys/seal-status" => body["version"] = version(mode).into(),
-        path if mode == Mode::Restricted && (path.starts_with("sys/storage/") || path == "sys/ha-status") => {
+        "sys/storage/raft/configuration" if mode == Mode::OnlyMembers => {}
+        path if matches!(mode, Mode::Restricted | Mode::OnlyMembers)
+            && (path.starts_with("sys/storage/") || path == "sys/ha-status") =>
+        {
             status = 403;
             body = json!({ "errors": ["permission denied"] });
         }

@@ -3,10 +3,14 @@
 use super::fixture::{Layout, Testbed};
 use crate::harness::{RUN_WITHIN, Running, find_runs, place, result, wait_for};
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use vaultquake_model::{ObjectiveRow, Verdict};
 
 fn run(testbed: &Testbed, directory: &Path, limit: &str, step: &str) -> Running {
+    Running::start(directory, &mut testbed.run(&scenario(directory, limit, step), &directory.join("out")))
+}
+
+fn scenario(directory: &Path, limit: &str, step: &str) -> PathBuf {
     let text = format!(
         "name: pods\nsummary: Pods start during a fault.\nblueprint: alphapulse\nobjectives: [{{ id: \
          client.startup, target: \"{limit}\" }}]\nclients: [{{ id: app, program: agent, route: service:all, \
@@ -18,7 +22,7 @@ fn run(testbed: &Testbed, directory: &Path, limit: &str, step: &str) -> Running 
     fs::write(&scenario, text).unwrap();
     fs::write(directory.join("agent.hcl"), "auto_auth { method \"kubernetes\" { max_backoff = \"4s\" } }")
         .unwrap();
-    Running::start(directory, &mut testbed.run(&scenario, &directory.join("out")))
+    scenario
 }
 
 fn startup(directory: &Path) -> ObjectiveRow {
@@ -63,6 +67,31 @@ pub fn a_full_quota_is_left_to_the_servers(testbed: &mut Testbed) {
     let row = startup(&directory);
     assert!(row.verdict == Verdict::Inconclusive && row.note.contains("exceeded quota"), "{row:?}");
     testbed.wait_until_as(&before);
+}
+
+/// The runner's account has the printed role, less the right to list quotas.
+pub fn unlisted_quotas_stop_the_run(testbed: &mut Testbed) {
+    testbed.install(Layout::Chart);
+    let before = testbed.before();
+    let restarts = "k get pods --output 'jsonpath={..restartCount}'";
+    let restarts_before = testbed.shell(restarts);
+    let directory = place("pods-unlisted-quotas");
+    let scenario = scenario(&directory, "< 45 s", "{ at: 0s, kill: leader, heal_after: 15s }");
+    let roles = format!(
+        "vaultquake kube role '{}' --context vaultquake-test --namespace openbao --runners 2",
+        scenario.display()
+    );
+    testbed.shell(&format!("{roles} | sed s/resourcequotas/endpoints/ | k apply --filename -"));
+    let ended =
+        Running::start(&directory, &mut testbed.run(&scenario, &directory.join("out"))).end(RUN_WITHIN);
+    testbed.shell(&format!("{roles} | k delete --filename -"));
+    ended.expect_code(3);
+    let output = ended.all();
+    for words in ["no fault is started", "list resourcequotas in namespace openbao", "vaultquake kube role"] {
+        assert!(output.contains(words), "{words}: {output}");
+    }
+    testbed.wait_until_as(&before);
+    assert_eq!(testbed.shell(restarts), restarts_before, "a server was killed: {output}");
 }
 
 /// The run has read the quotas before this one exists, so the refusal is that of Kubernetes.

@@ -1,5 +1,5 @@
 //! `vaultquake kube` and the backend `kubernetes` on a real Kubernetes, which the script `cluster` starts on
-//! this machine. VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first three.
+//! this machine. VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first four.
 //! Without it they are ignored. This does not count as a skip, because they change the network of this
 //! machine, and the first time they download Kubernetes.
 //!
@@ -29,7 +29,7 @@ pub fn run_all(group: &mut Group) {
     group.require_one_thread();
     let wanted = match std::env::var("VAULTQUAKE_KUBERNETES").as_deref() {
         Err(_) | Ok("" | "0") => 0,
-        Ok("short") => 3,
+        Ok("short") => 4,
         Ok(_) => usize::MAX,
     };
     let tests: &[(&str, Test)] = &[
@@ -39,6 +39,7 @@ pub fn run_all(group: &mut Group) {
             "a_full_quota_is_left_to_the_servers_and_is_no_pass",
             applications::a_full_quota_is_left_to_the_servers,
         ),
+        ("quotas_that_cannot_be_listed_stop_the_run", applications::unlisted_quotas_stop_the_run),
         ("no_token_or_key_is_left_after_a_failure_or_a_signal", no_credentials_are_left),
         ("a_killed_harness_leaves_nothing", killed_harness),
         ("a_killed_runner_pod_leaves_nothing", killed_runner),

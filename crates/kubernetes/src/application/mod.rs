@@ -115,9 +115,8 @@ async fn prepare(
     let namespace = Resources {
         stateful_sets: vec![api.namespaced().get(&set.name).await?],
         pods: pods.list("").await?,
-        // If they may not be read, Kubernetes says what a pod lacks.
-        quotas: api.namespaced().list("").await.unwrap_or_default(),
-        limit_ranges: api.namespaced().list("").await.unwrap_or_default(),
+        quotas: api.namespaced().list("").await.map_err(room_is_unknown)?,
+        limit_ranges: api.namespaced().list("").await.map_err(room_is_unknown)?,
         ..Resources::default()
     };
     let servers = Installation::find(&namespace, Some(&set.name))
@@ -141,6 +140,19 @@ async fn prepare(
     let template = manifest::template(&servers, runner, has_tls);
     let room = QuotaRoom::measure(template.spec.as_ref().expect("the template has one"), &namespace);
     Ok(Prepared { template, room })
+}
+
+/// The quotas and the limit ranges together decide how many pods fit beside the servers.
+fn room_is_unknown(error: KubeError) -> KubeError {
+    let way_out = if error.is_code(403) {
+        "allow `list` on `resourcequotas` and `limitranges`, as the roles of `vaultquake kube role SCENARIO` do"
+    } else {
+        "start the run again"
+    };
+    KubeError::failed(
+        "application pods could use up the quota that a restarting server needs",
+        format!("{error}; {way_out}"),
+    )
 }
 
 /// Where pods reach the API. An address needs no name server.

@@ -28,6 +28,7 @@ mod watch;
 
 pub use balancer::NginxBuild;
 pub(crate) use balancer::name_balanced_hosts;
+pub(crate) use pod_client::try_pod_setup;
 pub use pod_client::{place_clients_in_pods, pod_command};
 pub use pod_starts::PodStarter;
 pub use recorded::Recorded;

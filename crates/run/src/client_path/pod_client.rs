@@ -8,6 +8,7 @@ use super::setting::ClientEnvironment;
 use super::watch::{Subject, Watch};
 use crate::redact::Redactor;
 use serde_json::{Value, json};
+use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::bootstrap::CreatedResource;
@@ -16,6 +17,7 @@ use vaultquake_input::read_text;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{AttachFile, ClientKind, HookName, Route, RunningClient, Scenario, bail};
 
+const HOOK_LOG: &str = "applications.log";
 /// Only the containers of the pod reach it.
 const LISTENER: &str = "127.0.0.1:8100";
 /// A standby that serves requests may create the mount before its configuration is stored. It loads the CA of
@@ -25,6 +27,14 @@ const STANDBYS_KNOW_AFTER: Duration = Duration::from_secs(32);
 /// The command that runs pods next to the cluster, if it is in Kubernetes.
 pub fn pod_command(file: &AttachFile) -> Option<&str> {
     file.nodes.first()?.hooks.get(&HookName::RunApplications).map(String::as_str)
+}
+
+/// Sets up the namespace for the pods of clients, and removes that again. So a missing right ends the run
+/// before any node is disturbed.
+pub(crate) async fn try_pod_setup(file: &AttachFile, program: &Path, private: &Path) -> Result<()> {
+    let command = pod_command(file).ok_or("the cluster is not in Kubernetes")?;
+    let (hook, _) = PodHook::start(command, program, private.join(HOOK_LOG), Vec::new()).await?;
+    hook.close().await
 }
 
 /// Makes every client a pod that uses a service. The error says what cannot be one.
@@ -86,7 +96,7 @@ impl PodSetup {
             connection.push(("tls_skip_verify", json!(true)));
         }
         connection.extend(file.namespace.as_ref().map(|name| ("namespace", json!(name))));
-        let log = setting.private.join("applications.log");
+        let log = setting.private.join(HOOK_LOG);
         let (hook, account) = PodHook::start(command, program, log, files).await?;
         Ok(Self { hook: Arc::new(hook), account, mount: format!("{}pods", setting.prefix), connection })
     }

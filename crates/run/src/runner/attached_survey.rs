@@ -16,10 +16,24 @@ use vaultquake_model::{
 const DECIDED_WITHIN: Duration = Duration::from_secs(15);
 const EVERY: Duration = Duration::from_millis(500);
 pub(super) const AUTOPILOT_CONFIGURATION: &str = "sys/storage/raft/autopilot/configuration";
-const TAKE_NODES_AWAY: [FaultKind; 8] = {
-    use FaultKind::{Drain, Evict, Isolate, Kill, LoseHost, Pause, Seal, Stop};
-    [Kill, Stop, Pause, Seal, Isolate, Evict, Drain, LoseHost]
+const RAFT_CONFIGURATION: &str = "sys/storage/raft/configuration";
+const HA_STATUS: &str = "sys/ha-status";
+const POLICY: &str = "give the token the policy that `vaultquake attach policy` prints";
+/// The servers accept no shorter `dead_server_last_contact_threshold`.
+const EARLIEST_REMOVAL: Duration = Duration::from_secs(60);
+const TAKE_NODES_AWAY: [FaultKind; 11] = {
+    use FaultKind::{Downgrade, Drain, Evict, Isolate, Kill, LoseHost, Pause, Restart, Seal, Stop, Upgrade};
+    [Kill, Stop, Pause, Seal, Isolate, Evict, Drain, LoseHost, Restart, Upgrade, Downgrade]
 };
+
+/// When autopilot removes a node that is away.
+#[derive(Clone, Copy)]
+enum Removal {
+    Never,
+    After(Duration),
+    /// Autopilot's configuration could not be read.
+    Unknown,
+}
 
 pub(super) struct Survey {
     /// The body of each node's `sys/health`.
@@ -30,8 +44,9 @@ pub(super) struct Survey {
     described_by: AttachSource,
     /// Whether Enterprise's automated upgrade migration is off; `None` if that could not be read.
     migration_disabled: Option<bool>,
-    /// The time after which autopilot is known to remove a node that is away.
-    removes_after: Option<Duration>,
+    removal: Removal,
+    /// The path that lists the members, if the token may not read it.
+    refused_list: Option<&'static str>,
 }
 
 impl Survey {
@@ -49,21 +64,62 @@ impl Survey {
         let active = active.ok_or_else(|| RunError::SetUp("the attach file names no node".to_owned()))?;
         let storage = cluster.shared_storage().map(str::to_owned);
         let mut source = HealthSource::Autopilot;
-        if !read(&active, "sys/storage/raft/autopilot/state").await?["voters"].is_array() {
-            let lists_standbys = read(&active, "sys/ha-status").await?["nodes"].is_array();
+        let mut refused_list = None;
+        if !read(&active, "sys/storage/raft/autopilot/state").await?.body["data"]["voters"].is_array() {
+            let lists_standbys = read(&active, HA_STATUS).await?.body["data"]["nodes"].is_array();
             source = HealthSource::Nodes { lists_standbys, needs_majority: storage.is_none() };
+            // Only Raft's own list has the voters that are down.
+            let list = if storage.is_none() { RAFT_CONFIGURATION } else { HA_STATUS };
+            if read(&active, list).await?.status == 403 {
+                refused_list = Some(list);
+            }
         }
-        let configuration = read(&active, AUTOPILOT_CONFIGURATION).await?;
+        let configuration = read(&active, AUTOPILOT_CONFIGURATION).await?.body["data"].take();
         let migration_disabled = configuration["disable_upgrade_migration"].as_bool();
-        let removes_after = removes_after(&configuration, health.len());
+        let removal = if storage.is_none() { removal(&configuration, health.len()) } else { Removal::Never };
         Ok(Self {
             health,
             storage,
             source,
             described_by: cluster.source(),
             migration_disabled,
-            removes_after,
+            removal,
+            refused_list,
         })
+    }
+
+    /// No node may be disturbed unless each is known to belong to this cluster, the cluster is known to have
+    /// no other voter, and autopilot is known to keep the node meanwhile.
+    pub fn check_nothing_is_unknown(&self, scenario: &Scenario) -> Result<()> {
+        let id_of = |health: &Value| health["cluster_id"].as_str().unwrap_or_default().to_owned();
+        if let Some((node, _)) = self.health.iter().find(|(_, health)| id_of(health).is_empty()) {
+            bail!(
+                "no fault is started, because {node} reports no cluster id in sys/health and may belong to \
+                 another cluster: use an address that leads straight to the unsealed node"
+            );
+        }
+        if let Some([(one, _), (other, _)]) =
+            self.health.array_windows().find(|[one, other]| id_of(&one.1) != id_of(&other.1))
+        {
+            bail!("no fault is started, because {one} and {other} belong to different clusters: remove one");
+        }
+        if let Some(path) = self.refused_list {
+            bail!(
+                "no fault is started, because the token may not read {path}, so the cluster may have members \
+                 that the run does not know: {POLICY}, in the root namespace"
+            );
+        }
+        if let (Removal::Unknown, Some(away)) = (self.removal, longest_absence(scenario))
+            && away.0 >= EARLIEST_REMOVAL
+        {
+            bail!(
+                "no fault is started, because a node would be away for {away}, and the token cannot read in \
+                 {AUTOPILOT_CONFIGURATION} whether autopilot would remove it meanwhile: {POLICY}, or keep \
+                 each fault below {}",
+                Span(EARLIEST_REMOVAL)
+            );
+        }
+        Ok(())
     }
 
     /// What the report must say about how health was judged.
@@ -100,13 +156,12 @@ impl Survey {
                 bail!("`snapshot-equal` cannot be judged: {lacks}; remove it from `expect`");
             }
         }
-        let taken_away = scenario.timeline.iter().filter(|step| TAKE_NODES_AWAY.contains(&step.fault));
-        let longest = taken_away.filter_map(|step| step.heal_after).max();
-        if let Some((away, limit)) = longest.zip(self.removes_after).filter(|(away, limit)| away.0 >= *limit)
+        if let (Removal::After(limit), Some(away)) = (self.removal, longest_absence(scenario))
+            && away.0 >= limit
         {
             bail!(
                 "a node would be away for {away}, but autopilot removes it from the cluster after {}, which \
-                 no hook can undo: shorten `heal_after`",
+                 no hook can undo: shorten `heal_after`, or `lasts` of random faults",
                 Span(limit)
             );
         }
@@ -135,13 +190,26 @@ impl Survey {
     }
 }
 
+/// The longest time for which the scenario keeps a node from its peers.
+fn longest_absence(scenario: &Scenario) -> Option<Span> {
+    let steps = scenario.timeline.iter().filter(|step| TAKE_NODES_AWAY.contains(&step.fault));
+    let random = scenario
+        .random
+        .iter()
+        .filter(|random| random.faults.iter().any(|(kind, _)| TAKE_NODES_AWAY.contains(kind)));
+    steps.filter_map(|step| step.heal_after).chain(random.map(|random| random.lasts.to)).max()
+}
+
 /// Autopilot removes nodes only while `min_quorum` of them remain.
-fn removes_after(configuration: &Value, nodes: usize) -> Option<Duration> {
-    let removes =
-        configuration["cleanup_dead_servers"] == true && configuration["min_quorum"].as_u64()? < nodes as u64;
-    let limit: jiff::SignedDuration =
-        configuration["dead_server_last_contact_threshold"].as_str()?.parse().ok()?;
-    if removes { Some(limit.unsigned_abs()) } else { None }
+fn removal(configuration: &Value, nodes: usize) -> Removal {
+    let keeps_all = configuration["min_quorum"].as_u64().is_some_and(|quorum| quorum >= nodes as u64);
+    if configuration["cleanup_dead_servers"] == false || keeps_all {
+        return Removal::Never;
+    }
+    let threshold = configuration["dead_server_last_contact_threshold"].as_str().unwrap_or_default();
+    threshold
+        .parse::<jiff::SignedDuration>()
+        .map_or(Removal::Unknown, |limit| Removal::After(limit.unsigned_abs()))
 }
 
 fn is_enterprise(health: &Value) -> bool {
@@ -194,9 +262,9 @@ fn check_upgrade(
     }
 }
 
-/// The data at `path`; null if the cluster has none or the token may not read it. Other errors are repeated,
-/// because they do not decide this.
-async fn read(client: &Client, path: &str) -> Result<Value, RunError> {
+/// A response with the data at `path`, or one that says that the cluster has none or the token may not read
+/// it. Other errors are repeated, because they do not decide this.
+async fn read(client: &Client, path: &str) -> Result<Response, RunError> {
     let what = format!("GET {path} gets a clear response");
     let response = wait_until(&what, DECIDED_WITHIN, EVERY, || async {
         let response = client.call(Method::GET, path, None).await.map_err(|error| error.to_string())?;
@@ -205,8 +273,7 @@ async fn read(client: &Client, path: &str) -> Result<Value, RunError> {
             status => Err(format!("status {status}: {}", response.errors())),
         }
     });
-    let Response { body, .. } = response.await?;
-    Ok(body["data"].clone())
+    Ok(response.await?)
 }
 
 #[cfg(test)]
@@ -214,10 +281,12 @@ mod tests {
     use super::*;
     use serde_json::json;
     use vaultquake_model::testing::RunBuilder;
-    use vaultquake_model::{Step, Target};
+    use vaultquake_model::{Quorum, RandomFaults, SpanRange, Step, Target};
 
     fn survey(versions: &[&str]) -> Survey {
-        let node = |(number, version)| (NodeId(format!("n{number}")), json!({ "version": version }));
+        let node = |(number, version)| {
+            (NodeId(format!("n{number}")), json!({ "version": version, "cluster_id": "a" }))
+        };
         let health = (1..).zip(versions).map(node).collect();
         Survey {
             health,
@@ -225,7 +294,8 @@ mod tests {
             source: HealthSource::Autopilot,
             described_by: AttachSource::File,
             migration_disabled: Some(true),
-            removes_after: None,
+            removal: Removal::Never,
+            refused_list: None,
         }
     }
 
@@ -273,7 +343,7 @@ mod tests {
             [(true, 5, 90, true), (true, 5, 30, false), (true, 3, 90, false), (false, 5, 90, false)]
         {
             let configuration = json!({ "cleanup_dead_servers": cleanup, "min_quorum": 3, "dead_server_last_contact_threshold": "1m0s" });
-            let survey = Survey { removes_after: removes_after(&configuration, nodes), ..survey(&["2.0.1"]) };
+            let survey = Survey { removal: removal(&configuration, nodes), ..survey(&["2.0.1"]) };
             let mut scenario = RunBuilder::new().build().info.scenario;
             let heal_after = Some(Span::from_secs(away_s));
             scenario.timeline =
@@ -284,6 +354,55 @@ mod tests {
                 "{nodes} nodes, {away_s} s"
             );
         }
+    }
+
+    #[test]
+    fn a_long_fault_is_refused_if_autopilot_cannot_be_read() {
+        let survey = Survey { removal: removal(&Value::Null, 5), ..survey(&["2.0.1"]) };
+        for (away_s, is_refused) in [(59, false), (60, true)] {
+            let away = Span::from_secs(away_s);
+            let mut planned = RunBuilder::new().build().info.scenario;
+            planned.timeline.clear();
+            let mut random = planned.clone();
+            planned.timeline.push(Step::plain(
+                Span::default(),
+                FaultKind::Restart,
+                Target::Leader,
+                Some(away),
+            ));
+            let lasts = SpanRange { from: Span::from_secs(1), to: away };
+            random.random = Some(RandomFaults {
+                lasting: away,
+                every: lasts,
+                lasts,
+                faults: vec![(FaultKind::Kill, 1)],
+                targets: Vec::new(),
+                quorum: Quorum::Keep,
+            });
+            for scenario in [planned, random] {
+                let refusal = survey.check_nothing_is_unknown(&scenario).err().map(String::from);
+                assert_eq!(refusal.is_some(), is_refused, "{away_s} s");
+                assert!(refusal.is_none_or(|reason| reason.contains(AUTOPILOT_CONFIGURATION)));
+            }
+        }
+    }
+
+    #[test]
+    fn every_node_must_show_the_same_cluster_id() {
+        let refusal = |ids: [Option<&str>; 3]| {
+            let mut survey = survey(&["2.0.1"; 3]);
+            for ((_, health), id) in survey.health.iter_mut().zip(ids) {
+                health["cluster_id"] = id.into();
+            }
+            survey
+                .check_nothing_is_unknown(&RunBuilder::new().build().info.scenario)
+                .err()
+                .map(String::from)
+                .unwrap_or_default()
+        };
+        assert_eq!(refusal([Some("a"); 3]), "");
+        assert!(refusal([Some("a"), None, Some("a")]).contains("n2 reports no cluster id"));
+        assert!(refusal([Some("a"), Some("a"), Some("b")]).contains("n2 and n3 belong to different"));
     }
 
     #[test]

@@ -8,10 +8,11 @@ use super::attached_services::check_services;
 use super::attached_survey::Survey;
 use super::hook_preflight::HookPreflight;
 use super::run_error::setup_failed;
+use crate::client_path::try_pod_setup;
 use crate::watchdog::{self, AttachRecord, CleanupReport, Watchdog, active_node, possible_leftovers, undo};
 use std::os::unix::fs::PermissionsExt;
-use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::attach::{AttachCluster, Consent, unready_of};
@@ -35,6 +36,9 @@ const TEAR_DOWN_WITHIN: Duration = Duration::from_secs(600);
 pub struct Attached {
     pub cluster: Arc<AttachCluster>,
     pub file: AttachFile,
+    /// This program, which the ready-made hooks start.
+    exe: PathBuf,
+    surveyed: OnceLock<Survey>,
     folder: RunFolder,
     pub made: ResourceLog,
     watchdog: Arc<Mutex<Option<Watchdog>>>,
@@ -86,7 +90,16 @@ impl Attached {
                 None => Err("it was released".to_owned()),
             })
         });
-        Ok(Self { cluster: Arc::new(cluster), file, folder: folder.clone(), made, watchdog })
+        let exe = exe.to_owned();
+        Ok(Self {
+            cluster: Arc::new(cluster),
+            file,
+            exe,
+            surveyed: OnceLock::new(),
+            folder: folder.clone(),
+            made,
+            watchdog,
+        })
     }
 
     pub fn variables(&self) -> Vec<(&'static str, String)> {
@@ -111,7 +124,7 @@ impl Attached {
         let checked = survey.check(scenario, to, self.file.allow_move);
         checked.map_err(|what| RunError::Unsupported { backend: "attach", what: what.into() })?;
         self.cluster.found_health_source(survey.source);
-        Ok(survey.remark().into_iter().collect())
+        Ok(self.surveyed.get_or_init(|| survey).remark().into_iter().collect())
     }
 
     /// Checks that the cluster is healthy, then sets up the blueprint. All names begin with `prefix`.
@@ -145,6 +158,11 @@ impl Attached {
             .map_err(|error| RunError::SetUp(format!("the token is not accepted: {error}")))?;
         steps.step(&format!("attach to {} nodes, {} leads", nodes.len(), leader.id), began.elapsed());
 
+        // Only now is a refused path known to mean a missing right, and not a wrong token.
+        if disturbs_nodes(scenario) {
+            let survey = self.surveyed.get().expect("the survey precedes the setup");
+            survey.check_nothing_is_unknown(scenario).map_err(setup_failed)?;
+        }
         self.check_members(scenario, &operator, &access.root_token, steps).await?;
         if let Some(there) = find_ours(&operator).await?.iter().find(|made| made.name().starts_with(prefix)) {
             let reason =
@@ -153,6 +171,10 @@ impl Attached {
         }
         check_services(&self.cluster, scenario, steps).await?;
         let logins = choose_logins(&self.cluster, &operator, scenario, steps).await?;
+        if scenario.deployment.client_path.has_pods() {
+            let tried = try_pod_setup(&self.file, &self.exe, &self.folder.private()).await;
+            tried.map_err(|error| RunError::SetUp(format!("no fault is started: {error}")))?;
+        }
         let trial = HookPreflight {
             cluster: &self.cluster,
             folder: &self.folder,
@@ -323,6 +345,8 @@ mod tests {
         record.write(&folder).unwrap();
         cluster.signal(&fake.n1(), Signal::Kill).await.unwrap();
         let attached = Attached {
+            exe: PathBuf::new(),
+            surveyed: OnceLock::new(),
             cluster: Arc::new(cluster),
             file: fake.file.clone(),
             folder,
