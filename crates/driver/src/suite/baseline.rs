@@ -125,6 +125,13 @@ impl TrackedFiles {
             .filter(|head| self.edits_since(head).is_ok_and(|edits| edits.is_empty()))
     }
 
+    /// Whether the clone is shallow and lacks this commit. A whole clone lacks it only after its history was
+    /// rewritten, and then nothing can bring it back.
+    pub fn is_cut_off(&self, commit: &str) -> bool {
+        let is_shallow = output(git(&self.root).args(["rev-parse", "--is-shallow-repository"]));
+        is_shallow.as_deref() == Some("true") && self.edits_since(commit).is_err()
+    }
+
     /// Each changed file with its first changed line. A file counts with its folder, because it can name its
     /// neighbours.
     fn edits_since(&self, commit: &str) -> Result<Vec<String>> {
@@ -211,6 +218,12 @@ mod tests {
         );
         assert_eq!(files.edits_since(&commit).unwrap(), ["my files/a.hcl:1"]);
         assert!(files.edits_since("0123abcd").is_err() && files.edits_since("--cached").is_err());
+
+        run("-c user.name=test -c user.email=test@example.test -c commit.gpgsign=false commit -am second");
+        run("clone --depth 1 --no-local . shallow");
+        let shallow = TrackedFiles::find(&[repository.path().join("shallow/my files")]).unwrap();
+        assert!(shallow.is_cut_off(&commit) && !shallow.is_cut_off(&shallow.commit().unwrap()));
+        assert!(!files.is_cut_off("0123abcd"));
     }
 
     #[test]

@@ -126,8 +126,12 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let history = HistoryFile::read(&typed.out, history_key).map_err(CommandError::setup)?;
     terms.needs_comparison = baseline.is_some();
     if baseline.is_none() && plan.policy.fail_on == FailOn::News {
-        terms.commit = TrackedFiles::find(&typed.like.like).and_then(|files| files.commit());
-        match Baseline::of_earlier_night(&history.of_this_suite(), typed, &terminal, &interrupts) {
+        let earlier = history.of_this_suite();
+        if let Some(files) = TrackedFiles::find(&typed.like.like) {
+            terms.commit = files.commit();
+            terms.is_history_cut_off = earlier.baseline_commit.iter().any(|commit| files.is_cut_off(commit));
+        }
+        match Baseline::of_earlier_night(&earlier, typed, &terminal, &interrupts) {
             Ok(earlier) => baseline = Some(earlier),
             Err(error) => terms.no_baseline_reason = Some(error.into()),
         }

@@ -66,6 +66,13 @@ pub(super) fn conclude(
     if is_uncompared(night, &report.benchmarks) {
         report.gaps.push("the benchmark was not compared with the files of --against".into());
     }
+    if night.evidence.is_history_cut_off {
+        report.gaps.push(
+            "the benchmark was not compared with your earlier files, because this Git clone is shallow; clone \
+             with `fetch-depth: 0` on GitHub or `GIT_DEPTH: 0` on GitLab"
+                .into(),
+        );
+    }
     observations.extend(promises.iter().filter_map(borrowed_promise));
     observations.extend(crowded_out_runs(night));
     let is_complete = night.suite.end == SuiteEnd::Whole && !night.items.is_empty() && report.gaps.is_empty();

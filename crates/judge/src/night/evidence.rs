@@ -41,6 +41,8 @@ pub struct NightEvidence {
     /// The places at which tonight's files differ from the earlier ones.
     pub edits: Vec<String>,
     pub no_baseline_reason: Option<String>,
+    /// Whether the earlier files are missing only because the clone is shallow, which the team can repair.
+    pub is_history_cut_off: bool,
     /// The commit of the twin's files, unless they have changes that are not committed.
     pub commit: Option<String>,
     pub accepted: Vec<AcceptedCheck>,

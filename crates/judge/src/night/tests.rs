@@ -427,6 +427,17 @@ fn a_repeat_excuses_a_failed_setup_and_no_later_error() {
 }
 
 #[test]
+fn a_shallow_clone_gives_no_verdict_and_keeps_the_baseline() {
+    let mut nights = Nights::new();
+    for (commit, is_cut_off, verdict) in [("a", false, Pass), ("b", true, Inconclusive)] {
+        nights.evidence.commit = Some(commit.into());
+        nights.evidence.is_history_cut_off = is_cut_off;
+        nights.expect(runs(BENCHMARK, &[10.1, 10.2, 10.3]), verdict, &[]);
+        assert_eq!(nights.evidence.history.baseline_commit.as_deref(), Some("a"));
+    }
+}
+
+#[test]
 fn files_with_a_regression_do_not_become_the_baseline() {
     let mut nights = Nights::new();
     for (commit, seconds, verdict, statuses, baseline) in [
