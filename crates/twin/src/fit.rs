@@ -107,9 +107,10 @@ impl Twin {
                 .find_map(|balancer| rewriting_error(&balancer.kind))
         {
             bail!(
-                "your balancer's file must be rewritten, because {reason}, and line {} cannot be: {}",
+                "your balancer's file must be rewritten, because {reason}, and line {} cannot be: {}; {}",
                 error.line,
-                error.reason
+                error.reason,
+                error.help
             );
         }
         Ok(())

@@ -8,9 +8,13 @@ use vaultquake_driver::options::{LikeOptions, ServerChoice};
 use vaultquake_driver::server_under_test::server_binary;
 use vaultquake_machine_driver::up::{UpRequest, steady_scenario, without_load};
 use vaultquake_model::error::Context;
-use vaultquake_model::{Scenario, Server, SuiteBackend};
+use vaultquake_model::{Placement, Scenario, Server, SuiteBackend};
 
-/// The twin gets no data of production, because it can be reached from outside a sandbox.
+/// With unchanged files, a node names a real server in its redirects, in `sys/leader` and in every list of
+/// members. Clients of `up` are outside the sandbox, so they would send their requests and tokens there.
+const REASON_TO_REWRITE: &str = "clients of `up` could follow a redirect to your real servers";
+
+/// The twin can be reached from outside a sandbox, so it gets neither data nor addresses of production.
 pub fn up_request(
     like: &LikeOptions,
     choice: &ServerChoice,
@@ -20,6 +24,7 @@ pub fn up_request(
     let twin = Sources::read(flags)?.without_data().describe(None, None)?;
     let fitted = steady_scenario().and_then(|path| {
         let mut scenario = twin.load(&path, None)?.ok_or("it names no cluster")?;
+        scenario.deployment.hosts.placement = Placement::Rewritten(REASON_TO_REWRITE.into());
         twin.fit(&mut scenario, SuiteBackend::Process).map(|()| without_load(scenario))
     });
     let mut scenario = fitted.context("--like").map_err(usage)?;

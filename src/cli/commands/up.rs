@@ -54,11 +54,6 @@ fn request(args: &UpArgs, terminal: &TaskConsole) -> Result<UpRequest, Exit> {
         for (label, text) in request.deployment.provenance.iter().flat_map(|twin| twin.lines()) {
             terminal.line(&format!("{label}: {text}"));
         }
-        if request.deployment.hosts.are_used() {
-            terminal.line(
-                "the nodes advertise the addresses of your real servers, so let no client follow a redirect",
-            );
-        }
         return Ok(request);
     }
     let blueprint = find_blueprint(&args.blueprint).map_err(|errors| {

@@ -4,10 +4,11 @@ mod pairs;
 mod pods;
 mod ready;
 pub mod team;
+mod up;
 mod upgrade_plan;
 
 use crate::group::Group;
-use crate::harness::{Finished, RUN_WITHIN, Running, finish, recheck, result, signal, vaultquake, wait_for};
+use crate::harness::{Finished, RUN_WITHIN, Running, finish, recheck, result, signal, wait_for};
 use crate::hosts::has_namespaces;
 use crate::live::copied::{TO, connections, rehearsed_run, walk};
 use libtest_mimic::Failed;
@@ -15,7 +16,6 @@ use serde_json::Value;
 use std::fs;
 use std::time::Duration;
 use team::Team;
-use vaultquake_client::{Client, Endpoint, TlsMaterial};
 use vaultquake_model::{BalancerHandling, Provenance, Verdict};
 use vaultquake_rehearsal_model::UpgradePlan;
 
@@ -44,7 +44,8 @@ pub fn run_all(group: &mut Group) {
         }),
         group.trial("pods_are_replaced_if_deleted", has_namespaces, |()| pods::replaced_at_once("evict")),
         group.trial("pods_of_a_lost_machine_get_requests", has_namespaces, |()| pods::lost_machine()),
-        group.trial("is_kept_by_up", has_namespaces, |()| kept_by_up()),
+        group.trial("is_kept_by_up_and_redirects_only_to_itself", has_namespaces, |()| up::behind_haproxy()),
+        group.trial("of_pods_is_kept_by_up_and_redirects_only_to_itself", has_namespaces, |()| up::of_pods()),
     ];
     group.share_machine(trials);
     let long = group.only_weekly(
@@ -140,32 +141,6 @@ fn killed() -> Result<(), Failed> {
     signal(running.pid(), "KILL");
     let is_removed = || (fs::read_dir(folder.private()).ok()?.count() == 1).then_some(());
     wait_for("only the lock is left", Duration::from_secs(30), is_removed);
-    Ok(())
-}
-
-fn kept_by_up() -> Result<(), Failed> {
-    let team = Team::new("up", "raft", "transit");
-    team.add_haproxy(QUICK_CHECKS);
-    let command = |arguments: &[&str]| {
-        let mut command = vaultquake();
-        command.args(arguments).env("XDG_STATE_HOME", &team.place).current_dir(&team.place);
-        Running::start(&team.place, &mut command).end(RUN_WITHIN)
-    };
-    let up = command(&["up", "--like", "infra", "--detach"]);
-    up.expect_code(0);
-    let output = up.all();
-    let value =
-        |label| output.lines().find_map(|line| line.trim().strip_prefix(label)).unwrap_or_default().trim();
-    let leader = tokio::runtime::Runtime::new()?.block_on(async {
-        let tls = TlsMaterial::from_files(value("CA ").as_ref(), None)?;
-        Ok::<_, Failed>(
-            Client::new(&Endpoint::new(value("balancer "), Some(&tls))?)?.get("sys/leader").await?.body,
-        )
-    });
-    command(&["down"]).expect_code(0);
-    assert!(
-        leader?["leader_address"].as_str().is_some_and(|address| address.ends_with(".example.test:8200"))
-    );
     Ok(())
 }
 

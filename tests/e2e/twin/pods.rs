@@ -7,7 +7,7 @@ use libtest_mimic::Failed;
 use serde_json::Value;
 use std::fs;
 
-const VALUES: &str = r#"injector: { enabled: false }
+pub const VALUES: &str = r#"injector: { enabled: false }
 server:
   image: { repository: openbao/openbao }
   preStopSleepSeconds: 1

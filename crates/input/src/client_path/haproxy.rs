@@ -22,6 +22,8 @@ const OPTIONS_LEFT_OUT: &str = "forceclose http-tunnel http-use-htx";
 const OPTIONS_REFUSED: &str = "external-check http_proxy transparent";
 const ACTIONS: &str = "accept add-header allow del-header deny reject replace-header replace-path \
                        replace-value set-header set-path set-query";
+/// Headers of a response that send a client to another address, which would be one of production.
+const REDIRECTING_HEADERS: &str = "alt-svc location refresh";
 
 const SERVER_FLAGS: &str = "backup check disabled enabled no-backup no-check non-stick";
 const SERVER_VALUES: &str = "cookie downinter error-limit fall fastinter id inter maxconn maxqueue minconn \
@@ -177,7 +179,9 @@ impl Rewriting<'_> {
             ("http-request", _) if second.starts_with("track-sc") => false,
             ("http-request" | "http-response", _) if second.starts_with("set-var(") => true,
             ("http-request" | "http-response", "capture" | "set-log-level") => false,
-            ("http-request" | "http-response", _) if is_in(ACTIONS, second) => true,
+            ("http-request" | "http-response", _) if is_in(ACTIONS, second) => {
+                !names_redirecting_header(line)
+            }
             ("tcp-request", _) if second == "inspect-delay" || is_in(ACTIONS, third) => true,
             ("option" | "http-request" | "http-response", _) => {
                 return Err(unsupported(line.number, &format!("{first} {}", name(second))));
@@ -302,6 +306,10 @@ fn may_turn_away(line: &HaproxyLine) -> bool {
         || line.word(0) == "acl" && (line.has("-f") || mentions("http_auth"))
 }
 
+fn names_redirecting_header(line: &HaproxyLine) -> bool {
+    line.words.iter().any(|word| is_in(REDIRECTING_HEADERS, &word.trim_matches(['"', '\'']).to_lowercase()))
+}
+
 /// A variable would be empty here, and its default could stand for any words.
 fn kept(line: &HaproxyLine, words: &[&str]) -> Result<String, ConfigError> {
     let has_variable = |word: &&str| {
@@ -370,6 +378,20 @@ mod tests {
         }
         assert!(text.ends_with("server v2 n:2 check ssl verify required ca-file ca.pem\n"), "{text}");
         assert!(changes[1].starts_with("left out: `log`, `lua-load`, `resolvers dns`"), "{changes:?}");
+    }
+
+    #[test]
+    fn no_header_sends_a_client_to_another_address() {
+        for (rule, is_kept) in [
+            ("http-response set-header Location https://outside", false),
+            ("http-response replace-header \"location\" .* https://outside", false),
+            ("http-response add-header Alt-Svc h2=outside:443", false),
+            ("http-request deny status 307 hdr Location https://outside", false),
+            ("http-response set-header X-Site outside", true),
+        ] {
+            let text = rewritten(&format!("{PASSING} {rule}"), None, true).unwrap().text;
+            assert_eq!(text.contains("outside"), is_kept, "{text}");
+        }
     }
 
     #[test]
