@@ -68,6 +68,19 @@ impl Comparison {
         self.outcome != Outcome::Same && mean(&self.after) > mean(&self.before)
     }
 
+    /// Whether the runs so far are unclear, and speak for a change to the worse.
+    pub fn may_be_worse(&self) -> bool {
+        self.outcome == Outcome::Unclear && self.looks_worse()
+    }
+
+    /// Whether too few runs show that an outage has not grown. Elections have random timers, so one quick run
+    /// after the change, or one slow run before it, can hide a regression.
+    pub fn needs_repeats(&self) -> bool {
+        self.metric.is_a_time()
+            && self.pairs() < PAIRS_MIN
+            && self.after.iter().any(|time| *time >= SECONDS_MIN)
+    }
+
     /// Such as `the failover took 2.1 s (1.8 to 2.4 s) instead of 11 s (9 to 12 s)`.
     pub fn describe(&self) -> String {
         let happened = match &self.metric {

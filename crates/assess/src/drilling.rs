@@ -7,7 +7,7 @@ use crate::change::{Reach, Side, judge_change, lost_backup};
 use crate::comparison::PAIRS_MIN;
 use crate::conclusion::Conclusion;
 use crate::equipment::other_server;
-use crate::experiments::{compare_drills, try_fixes, unconfirmed_drills};
+use crate::experiments::{compare_change, try_fixes, unconfirmed_drills};
 use crate::forecast::forecast;
 use crate::plan::DrillSetting;
 use crate::rehearsals::Rehearsals;
@@ -276,7 +276,7 @@ impl Session<'_> {
         rollout::confirm(&self.bench, old);
         let events: BTreeSet<_> = new.events().chain(Event::GUARDS).collect();
         let comparisons = if differs {
-            Some(compare_drills(&self.bench, "comparing", [old, new], events, PAIRS_MIN))
+            Some(compare_change(&self.bench, [old, new], events))
         } else {
             None
         };

@@ -73,7 +73,7 @@ impl Question {
     }
 }
 
-/// Runs what the questions need, and more while `wants_more` says so of an unclear one.
+/// Runs what the questions need, and more while `wants_more` says so of a comparison.
 fn settle(
     bench: &impl RunsDrills,
     purpose: &str,
@@ -87,7 +87,7 @@ fn settle(
         let mut wanted = BTreeMap::<Event, usize>::new();
         for (question, so_far) in questions.iter().zip(&comparisons) {
             let pairs = match so_far.pairs() {
-                pairs if so_far.outcome != Outcome::Unclear || pairs == 0 || !wants_more(so_far) => 0,
+                pairs if pairs == 0 || !wants_more(so_far) => 0,
                 // A run that does not show the metric is no pair.
                 pairs if pairs < PAIRS_MIN && requested.get(&question.event) < Some(&PAIRS_MIN) => PAIRS_MIN,
                 _ => PAIRS_MAX,
@@ -113,14 +113,24 @@ fn settle(
     }
 }
 
-/// Runs these drills on both sides, and repeats those that look worse. With `pairs_of_failover`, a lost
-/// leader is repeated in any case, because its time varies most.
-pub fn compare_drills(
+/// Compares the user's old and new files. A drill is repeated if it looks worse, or has an outage.
+pub fn compare_change(
+    bench: &impl RunsDrills,
+    sides: [&Variant; 2],
+    events: impl IntoIterator<Item = Event>,
+) -> Vec<Comparison> {
+    compare_drills(bench, "comparing", sides, events, |so_far| {
+        so_far.may_be_worse() || so_far.needs_repeats()
+    })
+}
+
+/// Runs these drills on both sides, and repeats those of which `wants_more` says so.
+fn compare_drills(
     bench: &impl RunsDrills,
     purpose: &str,
     sides @ [_, after]: [&Variant; 2],
     events: impl IntoIterator<Item = Event>,
-    pairs_of_failover: usize,
+    wants_more: fn(&Comparison) -> bool,
 ) -> Vec<Comparison> {
     let clients = after.deployment.clients.iter().map(|client| Metric::ClientDown(client.id.clone()));
     let metrics: Vec<_> = [Metric::Outage, Metric::NeedsPerson, Metric::LostWrites, Metric::Unpaged]
@@ -130,11 +140,9 @@ pub fn compare_drills(
     let shared =
         events.into_iter().filter(|event| sides.iter().all(|side| side.plan.drill(*event).is_some()));
     let questions = shared.flat_map(|event| {
-        let pairs = if event == Event::LeaderLost { pairs_of_failover } else { 1 };
-        metrics.iter().map(move |metric| Question { event, metric: metric.clone(), pairs })
+        metrics.iter().map(move |metric| Question { event, metric: metric.clone(), pairs: 1 })
     });
-    let mut comparisons =
-        settle(bench, purpose, sides, &questions.collect::<Vec<_>>(), Comparison::looks_worse);
+    let mut comparisons = settle(bench, purpose, sides, &questions.collect::<Vec<_>>(), wants_more);
     comparisons.retain(|comparison| comparison.pairs() > 0);
     comparisons
 }
@@ -198,7 +206,9 @@ pub fn try_fixes(
     }
     let all =
         edited("with fixes", &candidates.iter().flat_map(|(fix, _)| fix.edits.clone()).collect::<Vec<_>>())?;
-    let comparisons = settle(bench, "trying fixes", [current, &all], &questions, |_| true);
+    let comparisons = settle(bench, "trying fixes", [current, &all], &questions, |so_far| {
+        so_far.outcome == Outcome::Unclear
+    });
     for ((fix, risk), trial) in candidates.iter().zip(comparisons) {
         trials.fixes.push(TriedFix {
             risk: risk.id.clone(),
@@ -235,8 +245,13 @@ pub fn try_fixes(
         current.readings(event).into_iter().for_each(|reading| patched.record(event, Ok(reading)));
     }
     affected.retain(|event| current.events().any(|drilled| drilled == *event));
-    trials.side_effects =
-        compare_drills(bench, "trying what the patch could make worse", [current, &patched], affected, 1);
+    trials.side_effects = compare_drills(
+        bench,
+        "trying what the patch could make worse",
+        [current, &patched],
+        affected,
+        Comparison::may_be_worse,
+    );
     trials.side_effects.extend(guarded);
     for ((fix, _), tried) in candidates.iter().zip(&mut trials.fixes).filter(|(_, tried)| tried.is_in_patch) {
         tried.withheld = objection(&fix.kind, &trials.side_effects, &patched);
@@ -290,7 +305,13 @@ fn guard(
         let Some((fix, tried)) = helped.iter_mut().find(|(fix, _)| fix.kind == kind) else { continue };
         let edits = [&passed[..], &fix.edits[..]].concat();
         let quicker = edited(label, &edits)?;
-        let seen = compare_drills(bench, "trying a slow leader", [current, &*quicker], Event::GUARDS, 1);
+        let seen = compare_drills(
+            bench,
+            "trying a slow leader",
+            [current, &*quicker],
+            Event::GUARDS,
+            Comparison::may_be_worse,
+        );
         tried.withheld = Event::GUARDS.into_iter().find_map(|event| uncertainty_of(event, &seen));
         tried.is_in_patch = tried.withheld.is_none();
         if tried.is_in_patch {

@@ -66,12 +66,15 @@ pub fn judge_change(
         format!("After {}, {}.", describe(comparison.event).subject, comparison.describe())
     };
 
-    let unclear = comparisons
-        .iter()
-        .filter(|comparison| comparison.outcome == Outcome::Unclear && comparison.looks_worse());
+    let unclear = comparisons.iter().filter(|comparison| comparison.may_be_worse());
     let mut undecided: Vec<_> = unclear
         .map(|comparison| sentence(comparison) + " That may be worse, but the runs do not agree.")
         .collect();
+    let too_few =
+        comparisons.iter().filter(|comparison| comparison.needs_repeats() && !comparison.may_be_worse());
+    undecided.extend(too_few.map(|comparison| {
+        sentence(comparison) + " Too few runs gave a result to rule out a longer outage, so raise --within."
+    }));
     undecided.extend(untested.iter().filter(|entry| entry.is_open()).map(Difference::with_way_out));
     if both_ran {
         let guards = new.variant.plan.guards.iter();
@@ -223,6 +226,8 @@ mod tests {
         assert_eq!(standing(&fast, &fast, &[]), Standing::OnTrack);
         assert_eq!(standing(&fast, &[9.0, 11.0, 12.0], &[]), Standing::AtRisk);
         assert_eq!(standing(&fast, &[9.0], &[]), Standing::Undecided, "one slow run");
+        assert_eq!(standing(&[9.0], &[9.0], &[]), Standing::Undecided, "one pair with an outage");
+        assert_eq!(standing(&[0.0], &[0.5], &[]), Standing::OnTrack, "one pair without an outage");
         assert_eq!(standing(&fast, &[], &[]), Standing::Undecided, "the new files did not start");
         assert_eq!(
             standing(&fast, &fast, &[Risk::new(Code::NoVolume, Harm::LosesData, String::new())]),

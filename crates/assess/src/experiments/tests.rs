@@ -116,3 +116,24 @@ fn another_drill_that_gets_worse_keeps_out_every_fix_that_can_cause_it() {
     });
     assert_eq!(kept, [false, false]);
 }
+
+#[test]
+fn a_regression_is_found_although_its_first_run_looks_like_the_old_files() {
+    let side = |haproxy: &str| crate::testing::variant(&[SOUND[0], SOUND[1], (HAPROXY.0, haproxy)]);
+    let old = side(HAPROXY.1);
+    let new = side(&HAPROXY.1.replace("inter 10s", "inter 10s fastinter 1s"));
+    let bench = Scripted(|run| {
+        let added_s = if run.has_quick_checks { [2.0, 9.0, 10.0, 11.0, 12.0][run.turn] } else { 0.0 };
+        Some(outage(if run.event == Event::Partition {
+            10.0 + run.turn as f64 / 10.0 + added_s
+        } else {
+            0.0
+        }))
+    });
+    let compared = compare_change(&bench, [&old, &new], [Event::Partition, Event::FollowerLost]);
+    let outages = compared.iter().filter(|comparison| comparison.metric == Metric::Outage);
+    assert_eq!(
+        outages.map(|comparison| (comparison.outcome, comparison.pairs())).collect::<Vec<_>>(),
+        [(Outcome::Worse, PAIRS_MIN), (Outcome::Same, 1)]
+    );
+}
