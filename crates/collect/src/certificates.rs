@@ -54,7 +54,8 @@ pub async fn of_authorities(reader: &mut Reader<'_>, source: &Source, mounts: &V
         }
     }
     if paths.next().is_some() {
-        reader.note("further CAs", &format!("at most {AUTHORITIES_MAX} are read"), false);
+        // One of them may expire soon, so they keep the verdict undecided.
+        reader.note("further CAs", &format!("at most {AUTHORITIES_MAX} are read"), true);
     }
     found
 }
