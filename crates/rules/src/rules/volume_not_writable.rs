@@ -11,6 +11,7 @@ pub const RULE: Rule = Rule {
                   Vault's entrypoint in an image built like the official one. A volume whose owner was changed \
                   by hand works.",
     example: "volumes: [data:/vault/data]",
-    advice: "Mount the volume at `/vault/file`, or `/openbao/file` for OpenBao, and set the storage's `path` to that.",
+    advice: "Mount the volume at `/vault/file`, or `/openbao/file` for OpenBao, and set the storage's `path` to that. \
+             If the volume already has data in a subfolder, `path` must end with that subfolder.",
     checks: &[Check::External(&[FactName::Configuration])],
 };

@@ -53,9 +53,15 @@ pub fn volume_of_root(server: &ContainerServer) -> Option<Finding> {
          open Raft's store and does not start.",
         target.display()
     );
+    // The volume has data if its owner was changed by hand, and the server must find that data again.
+    let subfolder = store.strip_prefix(target).ok().filter(|folder| !folder.as_os_str().is_empty());
+    let with_data = subfolder.map(|folder| {
+        format!(" If the volume already has data, set it to {} instead.", of_user[0].join(folder).display())
+    });
     let advice = format!(
-        "Mount the volume at {}, which the image gives to that user, and set the storage's `path` to that.",
-        of_user[0].display()
+        "Mount the volume at {}, which the image gives to that user, and set the storage's `path` to that.{}",
+        of_user[0].display(),
+        with_data.unwrap_or_default()
     );
     let finding = Finding::of_harm(Code::VolumeNotWritable, Harm::DoesNotStart, what).advising(advice);
     Some(finding.at([volume.location.clone(), node.storage.location.clone()]))
