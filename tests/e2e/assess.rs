@@ -10,6 +10,8 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 
 const SECRET: &str = "hvs.TOKENOFTHEKMSTOKENOFTHEKMS";
+/// No snapshot is restored, so it stays unknown whether the data would survive the loss of all nodes.
+const ACCEPTED: &str = "accept: [{ code: total-loss-unknown, reason: We restore a backup every month. }]";
 const RANKS: &str = "an_agent_that_exits_ranks_first_and_gets_a_patch_without_a_secret";
 const SHEET_ALONE: &str = "a_sheet_alone_is_on_track_only_behind_a_health_check";
 const WITH_FIX: &str = "a_patched_deployment_is_on_track_and_undoing_the_patch_is_worse";
@@ -81,7 +83,11 @@ fn ranks() -> Result<(), Failed> {
         "{result:#}"
     );
     assert_eq!(worst["events"].as_array().map(Vec::len), Some(1), "a lost standby does not stop the Agent");
-    assert_eq!(result["undecided"], Value::Array(Vec::new()));
+    let undecided = result["undecided"].as_array().ok_or("nothing is undecided")?;
+    assert!(
+        matches!(&undecided[..], [only] if only.to_string().contains("total-loss-unknown")),
+        "{undecided:?}"
+    );
     assert!(folder.join(worst["evidence"][0].as_str().ok_or("no evidence")?).is_file());
     let restored = result["total_loss"]["without_seal_key"][4]["error"].to_string();
     assert!(restored.contains("failed to verify recovery key"), "{}", result["total_loss"]);
@@ -95,15 +101,18 @@ fn ranks() -> Result<(), Failed> {
 
 fn sheet_alone() -> Result<(), Failed> {
     let directory = place("sheet");
+    fs::write(directory.join("accept.yaml"), ACCEPTED)?;
     let behind = |route: &str, out: &str, code: i32| {
         let facts = "  all-restart: 0\nnodes: 3\nstorage: raft\nseal: awskms\nconfig: defaults\naudit: none";
         fs::write(directory.join("vaultquake.yaml"), sheet(&format!("{facts}\nroute: {{ {route} }}\n")))?;
-        assess(&directory, out, &["vaultquake.yaml"], code).map(|(_, result)| result)
+        assess(&directory, out, &["vaultquake.yaml", "--accept", "accept.yaml"], code)
+            .map(|(_, result)| result)
     };
     let check = "check: https, path: /v1/sys/health, statuses: [200, 429], interval: 2s, unhealthy_after: 2";
     let checked = behind(check, "checked", 0)?;
     assert_eq!(checked["forecast"]["route"], "through your load balancer", "{checked:#}");
     assert!(checked["not_tested"].to_string().contains("10 kinds of events"), "{checked:#}");
+    assert!(checked["total_loss"]["headline"].to_string().contains("You accept this."), "{checked:#}");
     let unchecked = behind("check: none", "unchecked", 1)?;
     assert_eq!(unchecked["risks"][0]["code"], "balancer-keeps-node", "{unchecked:#}");
     Ok(())
@@ -139,5 +148,6 @@ fn fixes() -> Result<(), Failed> {
 
     let (_, undone) = assess(&directory, "undone", &["before", "--against", "infra"], 1)?;
     assert_eq!(undone["change"]["new_risks"][0], "client-shop", "{undone:#}");
-    assess(&directory, "patched", &["infra"], 0).map(drop)
+    fs::write(directory.join("accept.yaml"), ACCEPTED)?;
+    assess(&directory, "patched", &["infra", "--accept", "accept.yaml"], 0).map(drop)
 }

@@ -23,7 +23,10 @@ monitoring: { pages_after: 1m }
 events_per_month: { all-restart: 0, leader-hung: 0, power-loss: 0, rolling-restart: 0, partition: 0,
   follower-lost: 0, disk-full: 0, slow-link: 0, zone-lost: 0, node-away: 0 }
 ";
-const ACCEPTED: &str = "accept: [{ code: disk-fills, reason: It is the disk of this machine. }]";
+const ACCEPTED: &str = "accept:
+  - { code: disk-fills, reason: It is the disk of this machine. }
+  - { code: total-loss-unknown, reason: The cluster is thrown away. }
+";
 
 pub fn run_all(group: &mut Group) {
     let installed = || Ok((crate::config_check::vault()?, crate::prometheus::installed()?));

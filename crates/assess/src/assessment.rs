@@ -28,7 +28,7 @@ pub struct Assessment {
     /// Of the deployment. With `--against`, the exit code follows `change`.
     pub standing: Standing,
     pub headline: String,
-    /// It has a standing of its own. Only its risks count for that of the deployment.
+    /// The deployment stands no better than the worst loss that is not accepted.
     pub total_loss: TotalLoss,
     /// A sentence on what the drills ran on.
     pub tested: String,
@@ -253,6 +253,8 @@ pub struct Loss {
     pub way_back_s: Option<f64>,
     /// The keys below `safeguards` that are not known, and on which it depends.
     pub unknown: Vec<&'static str>,
+    /// The reason with which you accept it.
+    pub accepted: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, JsonSchema)]
@@ -266,6 +268,17 @@ pub enum Lost {
 }
 
 impl Lost {
+    /// As `--accept` takes it in `object`.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::AllNodes => "all-nodes",
+            Self::Zone => "zone",
+            Self::Region => "region",
+            Self::SealKey => "seal-key",
+            Self::KeyHolders => "key-holders",
+        }
+    }
+
     pub fn noun(self) -> &'static str {
         match self {
             Self::AllNodes => "all nodes",

@@ -10,7 +10,7 @@ use crate::variant::Variant;
 use crate::{collecting, inputs, page, questions, trend, uncertainties};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
-use vaultquake_driver::accept_file::{AcceptFile, AcceptedFinding};
+use vaultquake_driver::accept_file::AcceptFile;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
@@ -93,9 +93,10 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         is_verbose: vaultquake_driver::shell::verbosity_flag().is_some(),
         growth: setting.traffic.as_ref().map(|log| LoggedGrowth::of(log).text),
         options,
+        accepted: &accepted,
     };
     if options.plan || options.collect.is_some() {
-        return show_plan(&outline, &setting, &accepted);
+        return show_plan(&outline, &setting);
     }
     errln!("{}", outline.before_drills());
 
@@ -146,16 +147,13 @@ pub fn show_trend(folder: &Path) -> Option<serde_json::Value> {
     Some(serde_json::json!({ "assessments": points }))
 }
 
-fn show_plan(
-    outline: &page::Outline,
-    setting: &DrillSetting,
-    accepted: &[AcceptedFinding],
-) -> Result<Exit, CommandError> {
-    let page::Outline { variant, options, .. } = outline;
+fn show_plan(outline: &page::Outline, setting: &DrillSetting) -> Result<Exit, CommandError> {
+    let page::Outline { variant, options, accepted, .. } = outline;
     let risks = risks_so_far(variant, options, setting, accepted);
     if matches!(options.format, CheckFormat::Sarif) {
         print_json(&page::sarif(
             &risks,
+            &outline.total_loss().losses,
             &uncertainties::undecided(variant, &variant.plan.not_run),
             &variant.deployment.location,
         ));

@@ -1,6 +1,6 @@
 //! The standing of a deployment, and its cause. A guess carries no verdict, neither a good nor a bad one.
 
-use crate::assessment::{Difference, EventCost, Forecast, Risk, Standing};
+use crate::assessment::{Difference, EventCost, Forecast, Loss, Risk, Standing, TotalLoss};
 use crate::events::describe;
 use crate::uncertainties::NO_DRILL_SHOWS;
 use crate::words::{availability, duration};
@@ -26,6 +26,7 @@ pub fn conclude(
     sheet: &[SheetRow],
     forecast: &Forecast,
     risks: &[Risk],
+    total_loss: &TotalLoss,
     undecided: &[String],
     excused: Vec<Observation>,
 ) -> Conclusion {
@@ -36,13 +37,14 @@ pub fn conclude(
         observations.push(Observation::new("the facts", CheckOutcome::Undecided));
     }
     observations.extend(risks.iter().filter_map(Risk::observation));
+    observations.extend(total_loss.losses.iter().filter_map(Loss::observation));
     observations
         .extend(undecided.iter().map(|uncertainty| Observation::new(uncertainty, CheckOutcome::Undecided)));
     observations.extend(excused);
     let decision = decide(&observations);
     Conclusion {
         standing: decision.verdict.into(),
-        headline: headline(forecast, budget, questions, risks, undecided),
+        headline: headline(forecast, budget, questions, risks, total_loss, undecided),
         excuses: decision.excuses,
     }
 }
@@ -90,6 +92,20 @@ impl Risk {
     }
 }
 
+impl Loss {
+    /// `None` if it is guarded.
+    fn observation(&self) -> Option<Observation> {
+        let check = format!("{} {}", self.as_finding()?.code.name(), self.of.name());
+        let outcome =
+            if self.standing == Standing::AtRisk { CheckOutcome::Missed } else { CheckOutcome::Undecided };
+        let mut observation = Observation::new(&check, outcome);
+        if let Some(reason) = &self.accepted {
+            observation.claim(Excuse::Accepted, reason);
+        }
+        Some(observation)
+    }
+}
+
 impl Difference {
     /// `None` unless it can change a result and is accepted.
     pub fn acceptance(&self) -> Option<Observation> {
@@ -108,6 +124,7 @@ fn headline(
     budget: CheckOutcome,
     questions: u64,
     risks: &[Risk],
+    total_loss: &TotalLoss,
     undecided: &[String],
 ) -> String {
     let Forecast { slo_percent, budget_s, month_s, availability_percent, events, .. } = forecast;
@@ -120,6 +137,9 @@ fn headline(
             format!(" One such outage costs up to {}, and {allows} a month.", duration(seconds))
         });
         return cause(risk) + &cost.unwrap_or_default();
+    }
+    if let Some(cause) = total_loss.cause_of_risk() {
+        return cause;
     }
     let by_month = |a: &&EventCost, b: &&EventCost| a.month_s.typical.total_cmp(&b.month_s.typical);
     let Some(costliest) = events.iter().max_by(by_month) else {
@@ -144,7 +164,9 @@ fn headline(
     } else if budget == CheckOutcome::Undecided {
         "The verdict depends on how often things fail, so state your rates.".to_owned()
     } else {
-        let accepted = risks.iter().filter(|risk| risk.accepted.is_some()).count() as u64;
+        let reasons = risks.iter().map(|risk| &risk.accepted);
+        let accepted =
+            reasons.chain(total_loss.losses.iter().map(|loss| &loss.accepted)).flatten().count() as u64;
         let cause = match accepted {
             0 => "The service came back by itself after every drill".to_owned(),
             _ => format!("Apart from {} nothing grave was found", counted(accepted, "accepted risk")),
@@ -177,7 +199,7 @@ mod tests {
     use super::*;
     use crate::forecast::forecast;
     use crate::reading::DrillResult;
-    use crate::testing::{HAPROXY, RAFT, SOUND, outage, variant};
+    use crate::testing::{HAPROXY, RAFT, SOUND, no_loss, outage, variant};
     use crate::uncertainties::{undecided, unmeasured};
     use vaultquake_intake::Event;
 
@@ -191,6 +213,7 @@ mod tests {
             &variant.deployment.facts.sheet(),
             &forecast(&variant, Some(slo)),
             risks,
+            &no_loss(),
             &undecided(&variant, &variant.not_run()),
             Vec::new(),
         )
@@ -205,7 +228,8 @@ mod tests {
         let risks = crate::risks::risks(&variant, &forecast, Vec::new());
         let mut uncertainties = undecided(&variant, &variant.not_run());
         uncertainties.extend(unmeasured(&variant, &risks));
-        conclude(&variant.deployment.facts.sheet(), &forecast, &risks, &uncertainties, Vec::new()).standing
+        conclude(&variant.deployment.facts.sheet(), &forecast, &risks, &no_loss(), &uncertainties, Vec::new())
+            .standing
     }
 
     fn with_sheet(sheet: &str) -> Standing {

@@ -1,7 +1,7 @@
 //! The part of an assessment that has a laboratory: runs the drills, tries fixes or the user's change, and
 //! writes the page.
 
-use crate::assessment::{Assessment, Change, Difference, Metric, Patch, Risk, TriedFix, VERSION};
+use crate::assessment::{Assessment, Change, Difference, Loss, Metric, Patch, Risk, TriedFix, VERSION};
 use crate::bench::Bench;
 use crate::change::{Reach, Side, judge_change, lost_backup};
 use crate::comparison::PAIRS_MIN;
@@ -139,7 +139,14 @@ impl Session<'_> {
         statements.risks.extend(of_change);
         let mut risks = risks(&current, &forecast, statements.risks);
         let differences = differences::list(&current, &self.accepted);
-        for entry in accept(&mut risks, &self.accepted) {
+        let restore = restored.iter().flatten().find_map(|(report, _)| Restore::of(report));
+        let total_loss =
+            Evidence { variant: &current, restore, without_key }.judge().with_accepted(&self.accepted);
+        let mut unused = accept(&mut risks, &self.accepted);
+        unused.retain(|entry| {
+            !total_loss.losses.iter().filter_map(Loss::as_finding).any(|loss| entry.covers(&loss))
+        });
+        for entry in unused {
             let mut listed = differences.iter().chain(change.iter().flat_map(|change| &change.untested));
             if !listed
                 .any(|listed| listed.code == entry.code && listed.accepted.as_ref() == Some(&entry.reason))
@@ -155,15 +162,15 @@ impl Session<'_> {
         undecided.extend(violations::uncertainties_of(&current.violations, &risks));
         undecided.extend(other_server(&deployment.facts, server, options.server.is_some()));
         undecided.extend(statements.undecided);
+        undecided.extend(total_loss.uncertainty());
         let facts = deployment.facts.sheet();
         let mut excused = current.violations.excused();
         excused.extend(differences.iter().filter_map(Difference::acceptance));
         let Conclusion { standing, headline, excuses } =
-            conclusion::conclude(&facts, &forecast, &risks, &undecided, excused);
+            conclusion::conclude(&facts, &forecast, &risks, &total_loss, &undecided, excused);
         let other_version = deployment.facts.version.value().filter(|version| **version != server.version);
         let other_version = other_version
             .map(|version| format!("You run version {version}, and the drills ran on {}.", server.version));
-        let restore = restored.iter().flatten().find_map(|(report, _)| Restore::of(report));
         Ok(Assessment {
             version: VERSION,
             deployment: deployment.name.clone(),
@@ -172,7 +179,7 @@ impl Session<'_> {
             took_s: 0.0,
             standing,
             headline,
-            total_loss: Evidence { variant: &current, restore, without_key }.judge(),
+            total_loss,
             tested: scope::tested(&current, &forecast, server),
             not_tested: scope::not_tested(&current, &not_run, server, whole.is_some()),
             twin: current.all_readings().find_map(|reading| reading.twin),
@@ -275,11 +282,7 @@ impl Session<'_> {
         }
         rollout::confirm(&self.bench, old);
         let events: BTreeSet<_> = new.events().chain(Event::GUARDS).collect();
-        let comparisons = if differs {
-            Some(compare_change(&self.bench, [old, new], events))
-        } else {
-            None
-        };
+        let comparisons = if differs { Some(compare_change(&self.bench, [old, new], events)) } else { None };
         self.run_drills(new);
         new.violations.adopt_rollout(&old.violations);
         let new_risks =
@@ -337,7 +340,8 @@ impl Session<'_> {
         if let Some(before) = self.earlier.last() {
             assessment.since = Some(trend::Saved::of(assessment)?.since(before));
         }
-        let sarif = page::sarif(&assessment.risks, &assessment.undecided, deployment);
+        let sarif =
+            page::sarif(&assessment.risks, &assessment.total_loss.losses, &assessment.undecided, deployment);
         let folder = RunFolder::at(&self.folder);
         for (name, text) in [
             (trend::RESULT, serde_json::to_string_pretty(assessment)? + "\n"),

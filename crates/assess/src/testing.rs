@@ -1,5 +1,6 @@
 //! Deployments and readings for tests.
 
+use crate::assessment::{Standing, TotalLoss};
 use crate::equipment::Equipment;
 use crate::plan::{DrillSetting, Timing};
 use crate::reading::{Disruption, DrillResult};
@@ -55,6 +56,17 @@ pub const AGENT: (&str, &str) = (
      \"s\"\n    }\n  }\n}\ntemplate_config {\n  exit_on_retry_failure = true\n}\ntemplate {\n  source = \
      \"a\"\n  destination = \"b\"\n}\n",
 );
+
+/// For tests of the other parts of a verdict.
+pub fn no_loss() -> TotalLoss {
+    TotalLoss {
+        standing: Standing::OnTrack,
+        headline: String::new(),
+        losses: Vec::new(),
+        known: Vec::new(),
+        without_seal_key: Vec::new(),
+    }
+}
 
 pub fn equipped() -> Equipment {
     Equipment {

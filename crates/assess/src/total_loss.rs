@@ -4,8 +4,10 @@ use crate::assessment::{Loss, Lost, Opening, Spread, Standing, TotalLoss};
 use crate::variant::Variant;
 use crate::words::{duration, listed};
 use vaultquake_cluster::services::OpeningAttempt;
+use vaultquake_configcheck::Subject;
+use vaultquake_driver::accept_file::AcceptedFinding;
 use vaultquake_intake::Safeguard::{self, *};
-use vaultquake_intake::{Backup, Code, Event, Facts, SHAMIR};
+use vaultquake_intake::{Backup, Code, Event, Facts, Finding, SHAMIR};
 use vaultquake_model::Verdict;
 use vaultquake_model::error::Result;
 use vaultquake_rehearsal_model::RestoreReport;
@@ -47,9 +49,67 @@ pub fn has_seal_key(facts: &Facts) -> bool {
     facts.seal.value().is_some_and(|seal| seal != SHAMIR)
 }
 
+impl TotalLoss {
+    /// Marks each loss that an entry of the accept file covers.
+    pub fn with_accepted(mut self, entries: &[AcceptedFinding]) -> Self {
+        for loss in &mut self.losses {
+            let entry =
+                loss.as_finding().and_then(|finding| entries.iter().find(|entry| entry.covers(&finding)));
+            loss.accepted = entry.map(|entry| entry.reason.clone());
+        }
+        if self.standing != Standing::OnTrack && self.not_accepted(self.standing).is_none() {
+            self.headline += " You accept this.";
+        }
+        self
+    }
+
+    /// The losses of this standing that are not accepted, as a phrase.
+    fn not_accepted(&self, standing: Standing) -> Option<String> {
+        let open = self.losses.iter().filter(|loss| loss.standing == standing && loss.accepted.is_none());
+        Some(listed(open.map(|loss| loss.of.noun()), "or")).filter(|nouns| !nouns.is_empty())
+    }
+
+    /// Why the losses put the deployment at risk, with a way out.
+    pub fn cause_of_risk(&self) -> Option<String> {
+        Some(format!(
+            "A safeguard against the loss of {} is missing. Add it, or accept `{}` with --accept.",
+            self.not_accepted(Standing::AtRisk)?,
+            Code::TotalLoss.name()
+        ))
+    }
+
+    /// Why the losses keep the deployment from being on track, with a way out.
+    pub fn uncertainty(&self) -> Option<String> {
+        Some(format!(
+            "It is not known whether the data would survive the loss of {}. The page says what is missing, \
+             such as `safeguards` in vaultquake.yaml or a recent snapshot. Add that, or test the recovery \
+             yourself and accept `{}` with --accept.",
+            self.not_accepted(Standing::Undecided)?,
+            Code::TotalLossUnknown.name()
+        ))
+    }
+}
+
 impl Loss {
+    /// `None` if it is guarded. An unknown loss has a code of its own, so that accepting a doubt does not
+    /// accept a safeguard that is later found to be missing.
+    pub fn as_finding(&self) -> Option<Finding> {
+        let code = match self.standing {
+            Standing::OnTrack => return None,
+            Standing::Undecided => Code::TotalLossUnknown,
+            Standing::AtRisk => Code::TotalLoss,
+        };
+        let rule = vaultquake_rules::rule(code);
+        let what = format!("The loss of {}: {}", self.of.noun(), self.text);
+        Some(Finding {
+            object: Some(Subject { kind: "loss", name: self.of.name().to_owned() }),
+            accepted: self.accepted.clone(),
+            ..Finding::of_harm(code, rule.harm, what).advising(rule.advice)
+        })
+    }
+
     fn new(of: Lost, standing: Standing, text: impl Into<String>) -> Self {
-        Self { of, standing, text: text.into(), way_back_s: None, unknown: Vec::new() }
+        Self { of, standing, text: text.into(), way_back_s: None, unknown: Vec::new(), accepted: None }
     }
 
     /// Says what guards against the loss, if something does.
@@ -268,26 +328,70 @@ impl Evidence<'_> {
             return Loss { standing: loss.standing.min(Standing::Undecided), ..loss };
         }
         let text = "With too few shares, nothing opens after the next restart, and there is no way back.";
-        self.needing(&[SpareShare], Loss::new(Lost::KeyHolders, standing, text)).if_guarded(
+        let loss = self.needing(&[SpareShare], Loss::new(Lost::KeyHolders, standing, text)).if_guarded(
             "Enough shares are left without any one holder. With too few, nothing would open again.",
-        )
+        );
+        // A seal that is not known may be an auto-unseal, with which the data would remain.
+        if self.facts().seal.is_known() { loss } else { Loss { standing: Standing::Undecided, ..loss } }
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::{SOUND, outage, variant};
+    use crate::conclusion::conclude;
+    use crate::testing::{SOUND, accepting, outage, variant};
 
     const FRESH: Option<Restore> = Some(Restore::Passed { took_s: 9.0, age_ms: 0.0 });
 
-    /// The headline of a deployment with all safeguards, after one replacement in its sheet.
-    fn headline(old: &str, new: &str, restore: Option<Restore>) -> String {
+    /// A deployment with all safeguards and short outages, after one replacement in its `vaultquake.yaml`.
+    fn drilled(old: &str, new: &str) -> Variant {
         let stated = Safeguard::ALL.map(|guard| format!("  {}: true\n", guard.describe().key)).concat();
         let sheet = format!("{}safeguards:\n{stated}", SOUND[2].1).replace(old, new);
         let variant = variant(&[SOUND[0], SOUND[1], (SOUND[2].0, &sheet)]);
         variant.events().for_each(|event| variant.record(event, Ok(outage(5.0))));
-        Evidence { variant: &variant, restore, without_key: None }.judge().headline
+        variant
+    }
+
+    fn headline(old: &str, new: &str, restore: Option<Restore>) -> String {
+        Evidence { variant: &drilled(old, new), restore, without_key: None }.judge().headline
+    }
+
+    #[test]
+    fn a_deployment_is_on_track_only_if_every_loss_is_guarded_or_accepted() {
+        use Standing::*;
+        let unwatched = ("backup_watched: true", "backup_watched: false");
+        let one_region = ("backup_off_region: true", "backup_off_region: false");
+        let unstated = ("key_protected: true", "");
+        let nothing = "code: no-budget";
+        for ((old, new), restore, accepted, expected) in [
+            (("", ""), FRESH, nothing, OnTrack),
+            (("", ""), None, nothing, Undecided),
+            (("", ""), None, "code: total-loss-unknown", OnTrack),
+            (unstated, FRESH, nothing, Undecided),
+            (unstated, FRESH, "code: total-loss-unknown, object: seal-key", OnTrack),
+            (unwatched, FRESH, nothing, AtRisk),
+            (unwatched, FRESH, "code: total-loss-unknown", AtRisk),
+            (unwatched, FRESH, "code: total-loss, object: region", AtRisk),
+            (one_region, FRESH, nothing, AtRisk),
+            (one_region, FRESH, "code: total-loss, object: region", OnTrack),
+            (one_region, None, "code: total-loss, object: region", Undecided),
+        ] {
+            let variant = &drilled(old, new);
+            let total = Evidence { variant, restore, without_key: None }.judge();
+            let total = total.with_accepted(&accepting(accepted));
+            let forecast = crate::forecast::forecast(variant, None);
+            let risks = crate::risks::risks(variant, &forecast, Vec::new());
+            let sheet = variant.deployment.facts.sheet();
+            let concluded = conclude(&sheet, &forecast, &risks, &total, &[], Vec::new());
+            assert_eq!(concluded.standing, expected, "{old} {accepted}: {}", concluded.headline);
+            assert_eq!(concluded.headline.contains("A safeguard against"), expected == AtRisk);
+            assert_eq!(total.uncertainty().is_some(), expected == Undecided);
+            if expected == OnTrack {
+                assert_eq!(total.headline.ends_with("You accept this."), accepted != nothing);
+                assert_eq!(concluded.excuses.is_empty(), accepted == nothing);
+            }
+        }
     }
 
     #[test]
@@ -324,5 +428,12 @@ mod tests {
         let variant = variant(&[SOUND[0], (SOUND[2].0, "safeguards: { spare_share: false }")]);
         let total = Evidence { variant: &variant, restore: None, without_key: None }.judge();
         assert_eq!(total.headline, "Yes, by the loss of key holders.");
+    }
+
+    #[test]
+    fn a_missing_spare_share_is_no_certain_loss_while_the_seal_is_unknown() {
+        let variant = variant(&[(SOUND[2].0, "storage: raft\nsafeguards: { spare_share: false }")]);
+        let total = Evidence { variant: &variant, restore: None, without_key: None }.judge();
+        assert_eq!(total.standing, Standing::Undecided, "{}", total.headline);
     }
 }

@@ -122,6 +122,8 @@ macro_rules! with_codes {
                 RolloutFails "rollout-fails" rollout_fails,
                 DrillDiffers "drill-differs" drill_differs,
                 UntestedChange "untested-change" untested_change,
+                TotalLoss "total-loss" total_loss,
+                TotalLossUnknown "total-loss-unknown" total_loss_unknown,
                 CostlyEvent "costly-event" costly_event,
                 OutagePagesNobody "outage-pages-nobody" outage_pages_nobody,
                 BackupDoesNotRestore "backup-does-not-restore" backup_does_not_restore,

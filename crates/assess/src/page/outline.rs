@@ -13,6 +13,7 @@ use crate::total_loss::Evidence;
 use crate::variant::Variant;
 use crate::words::{duration, listed};
 use serde_json::{Value, json};
+use vaultquake_driver::accept_file::AcceptedFinding;
 use vaultquake_driver::options::AssessOptions;
 use vaultquake_driver::schedule::{AROUND_THE_FAULT, time_for};
 use vaultquake_driver::shell::shell_quote;
@@ -28,6 +29,7 @@ const FILES_SHOWN_BRIEFLY: usize = 5;
 pub struct Outline<'o> {
     pub variant: &'o Variant,
     pub options: &'o AssessOptions,
+    pub accepted: &'o [AcceptedFinding],
     /// The facts of the files that `--against` names.
     pub old_facts: Option<Vec<vaultquake_intake::SheetRow>>,
     /// The number of files of no known kind.
@@ -113,8 +115,10 @@ impl Outline<'_> {
         })
     }
 
-    fn total_loss(&self) -> TotalLoss {
-        Evidence { variant: self.variant, restore: None, without_key: None }.judge()
+    pub fn total_loss(&self) -> TotalLoss {
+        Evidence { variant: self.variant, restore: None, without_key: None }
+            .judge()
+            .with_accepted(self.accepted)
     }
 
     fn title(&self) -> Block {

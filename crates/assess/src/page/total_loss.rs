@@ -22,7 +22,13 @@ pub fn section(total: &TotalLoss, format: Format, is_verbose: bool) -> Block {
         row![QuietBadge(standing.into()).text(format!("{word:7}")), with_code(&text, format)]
     };
     let losses = |standing| total.losses.iter().filter(move |loss| loss.standing == standing);
-    let whole = |loss: &Loss| line(loss.standing, format!("{}: {}", capitalised(loss.of.noun()), loss.text));
+    let whole = |loss: &Loss| {
+        let accepted = loss.accepted.as_ref().map(|reason| format!(" You accept this: {reason}"));
+        line(
+            loss.standing,
+            format!("{}: {}{}", capitalised(loss.of.noun()), loss.text, accepted.unwrap_or_default()),
+        )
+    };
     let table = |rows: Vec<_>| Table::new(&[("", Short), ("", Prose)], rows).layout(Layout::Dated);
     let mut rows: Vec<_> = losses(Standing::AtRisk).chain(losses(Standing::OnTrack)).map(whole).collect();
     if rows.is_empty() && !total.known.is_empty() {

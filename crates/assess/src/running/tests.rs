@@ -16,8 +16,15 @@ fn assessed(variant: &Variant, earlier: &[&Record]) -> (Standing, String) {
     uncertainties.extend(crate::uncertainties::unmeasured(variant, &risks));
     uncertainties.extend(crate::differences::uncertainty_of(&crate::differences::list(variant, &[])));
     let sheet = variant.deployment.facts.sheet();
-    let standing =
-        crate::conclusion::conclude(&sheet, &forecast, &risks, &uncertainties, Vec::new()).standing;
+    let standing = crate::conclusion::conclude(
+        &sheet,
+        &forecast,
+        &risks,
+        &crate::testing::no_loss(),
+        &uncertainties,
+        Vec::new(),
+    )
+    .standing;
     (
         standing,
         risks

@@ -54,6 +54,7 @@ fn judged(variant: &Variant, accepted: &str) -> (Standing, Vec<Excuse>) {
         &sheet,
         &forecast,
         &risks,
+        &crate::testing::no_loss(),
         &uncertainties_of(&variant.violations, &risks),
         variant.violations.excused(),
     );
