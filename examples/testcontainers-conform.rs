@@ -3,7 +3,7 @@
 //!     vaultquake server image openbao@2.7.2       # builds a local image and prints its name
 //!     cargo run --example testcontainers-conform --features testcontainers -- IMAGE
 //!
-//! Exits with 0 if some cases conform, and none differs unexpectedly or is broken.
+//! Exits with 1 if a case differs unexpectedly or is broken, and with 2 if a case could not be judged.
 
 use std::error::Error;
 use std::process::ExitCode;
@@ -61,8 +61,13 @@ async fn main() -> Result<ExitCode, Box<dyn Error>> {
     };
     println!("{}", report::conformance::terminal(&result, false).trim_end());
     let any = |standing| result.servers[0].count(standing) > 0;
-    let passed = result.verdict != Verdict::Fail && any(Standing::Conforms) && !any(Standing::Broken);
-    Ok(if passed { ExitCode::SUCCESS } else { ExitCode::FAILURE })
+    Ok(if result.verdict == Verdict::Fail || any(Standing::Broken) || !any(Standing::Conforms) {
+        ExitCode::FAILURE
+    } else if result.verdict == Verdict::Pass {
+        ExitCode::SUCCESS
+    } else {
+        ExitCode::from(2)
+    })
 }
 
 /// One unsealed node with its data in memory.

@@ -151,7 +151,12 @@ fn faults_of_consul(vault: &Vault) -> Result<(), Failed> {
 }
 
 fn conform(vault: &Vault) -> Result<(), Failed> {
-    let out = vault.succeeds(&["conform"])?;
+    let output = vault.vaultquake(&["conform"])?;
+    let out = text(&output);
+    // Cases for which this machine lacks a program make it inconclusive.
+    if !matches!(output.status.code(), Some(0 | 2)) {
+        return Err(Failed::from(out));
+    }
     // The terminal names only the cases that do not conform.
     let naming_other_systems = ["seals/gcpckms/", "seals/azurekeyvault/", "storage/consul/"];
     if naming_other_systems.iter().any(|case| out.contains(case)) { Err(Failed::from(out)) } else { Ok(()) }

@@ -304,8 +304,7 @@ fn exit_of(result: &ConformanceResult, deny_skips: bool) -> Exit {
     }
     match result.verdict {
         Verdict::Fail => Exit::Failed,
-        // What the machine lacks is reported, but is not a failure.
-        _ if result.servers.iter().any(|server| server.count(CaseStatus::Conforms) > 0) => Exit::Pass,
+        Verdict::Pass if any(CaseStatus::Conforms) => Exit::Pass,
         _ => Exit::Inconclusive,
     }
 }

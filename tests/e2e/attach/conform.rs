@@ -29,7 +29,8 @@ pub fn leaves_nothing(testbed: &Testbed) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let out = tempfile::tempdir()?;
     let output = conform(testbed, &testbed.standby()?, out.path()).args(["--format", "json"]).output()?;
-    check(output.status.code() == Some(0), || text(&output))?;
+    // Two cases need the addresses of all nodes, so they are not judged.
+    check(output.status.code() == Some(2), || text(&output))?;
     let result: serde_json::Value = serde_json::from_slice(&output.stdout)?;
     let asked = result["servers"][0]["cases"].as_array().map_or(0, Vec::len);
     check(asked >= 4, || text(&output))?;
