@@ -20,28 +20,34 @@ fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
 }
 
 #[test]
-fn only_errors_and_warnings_that_are_not_allowed_fail() {
+fn problems_that_are_not_allowed_fail_and_a_missing_server_is_inconclusive() {
     let slow = SOUND.replace("multiplier = 1", "multiplier = 5");
     let slower = SOUND.replace("= 1\n", "= 9\n");
     for (text, arguments, code, expected) in [
-        (SOUND, &[][..], 0, "for Vault 2.0.1, but 1 of 9 values is not verified. That server is a guess"),
+        (
+            SOUND,
+            &["--text-only"][..],
+            0,
+            "for Vault 2.0.1, but 1 of 9 values is not verified. That server is a guess",
+        ),
         (
             SOUND,
             &[],
-            0,
+            2,
             "not verified: `path` (my conf/vault.hcl:6): only a start of the server can verify it\n",
         ),
         (
             SOUND,
             &["--server", "openbao@2.7"],
-            0,
+            2,
             "server: not started, because OpenBao 2.7.2 is not on this machine",
         ),
-        (&slow, &[], 0, "my conf/vault.hcl:7: note[slow-failover]"),
+        (SOUND, &[], 2, "The check is inconclusive without the server's result."),
+        (&slow, &["--text-only"], 0, "my conf/vault.hcl:7: note[slow-failover]"),
         (&slower, &[], 1, "see it: vaultquake run leader-kill --config 'my conf' --server vault@2.0.1\n"),
         (
             &slower,
-            &["--allow", "slow-failover", "--server", "openbao@2.7"],
+            &["--allow", "slow-failover", "--server", "openbao@2.7", "--text-only"],
             0,
             "Only allowed problems for OpenBao 2.7.2",
         ),
@@ -64,7 +70,7 @@ fn an_accept_file_excuses_only_what_it_names() {
     ] {
         fs::write(&file, format!("accept: [{of_others}, {{ {keys}, reason: ours }}]")).unwrap();
         let config = SOUND.replace("#top", "colour = 1\nflavour = 1");
-        let (output, printed) = check(config, &["--accept", file.path().to_str().unwrap()]);
+        let (output, printed) = check(config, &["--text-only", "--accept", file.path().to_str().unwrap()]);
         assert_exit(&output, code, &[]);
         assert!(printed.contains(expected) && !printed.contains("no-budget"), "{printed}");
     }

@@ -48,7 +48,7 @@ pub fn check(options: &CheckOptions) -> Result<Exit, CommandError> {
         CheckFormat::Json => outln!("{:#}", report.as_json(&texts)),
         CheckFormat::Sarif => outln!("{:#}", report.as_sarif()),
     }
-    Ok(if report.problems() == 0 { Exit::Pass } else { Exit::Failed })
+    Ok(report.exit())
 }
 
 /// `texts` has each file once, however many of the paths lead to it.

@@ -2,8 +2,9 @@
 
 use crate::sarif;
 use serde_json::{Value, json};
-use vaultquake_configcheck::{Checked, Finding, Release, Severity, Trial, Unverified};
+use vaultquake_configcheck::{Checked, Finding, Release, Severity, Trial, Uncertainty, Unverified};
 use vaultquake_driver::accept_file::AcceptedFinding;
+use vaultquake_driver::exit::Exit;
 use vaultquake_driver::options::CheckOptions;
 use vaultquake_input::ConfigText;
 use vaultquake_model::counted;
@@ -17,8 +18,28 @@ pub struct Report<'o> {
 }
 
 impl Report<'_> {
-    pub fn problems(&self) -> usize {
+    fn problems(&self) -> usize {
         self.checked.findings.iter().filter(|it| it.is_problem()).count()
+    }
+
+    /// The text alone shows only about half of the mistakes for which a server refuses to start. So the check
+    /// is incomplete without the server's result, unless the user has asked for the text only.
+    fn is_incomplete(&self) -> bool {
+        match self.trial {
+            Trial::Undecided(_) => true,
+            Trial::NoServer if !self.options.text_only => {
+                self.checked.unverified.iter().any(|value| value.uncertainty == Uncertainty::NeedsServer)
+            }
+            _ => false,
+        }
+    }
+
+    pub fn exit(&self) -> Exit {
+        match self.problems() {
+            0 if self.is_incomplete() => Exit::Inconclusive,
+            0 => Exit::Pass,
+            _ => Exit::Failed,
+        }
     }
 
     pub fn describe(&self) -> String {
@@ -88,7 +109,12 @@ impl Report<'_> {
             Some(_) => "",
             None => " That server is a guess: name yours, as in `--server vault@1.21.4`.",
         };
-        format!("{found} for {release}{unverified}.{guessed}")
+        let incomplete = if self.exit() == Exit::Inconclusive {
+            " The check is inconclusive without the server's result. Use --text-only to check only the text."
+        } else {
+            ""
+        };
+        format!("{found} for {release}{unverified}.{guessed}{incomplete}")
     }
 
     pub fn as_sarif(&self) -> Value {

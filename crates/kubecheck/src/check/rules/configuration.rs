@@ -14,15 +14,12 @@ pub fn files(server: &Server, checked: &mut Checked) {
     let process = server.process;
     let is_read = process.unseen.is_empty() || server.has_read::<ConfigMap>("the configuration", checked);
     if is_read {
-        for unseen in process.unseen.iter() {
-            if process.files.is_empty() {
-                checked.not_checked.push(format!("the server's configuration: {unseen}"))
-            } else {
-                checked.cannot_see(format!(
-                    "a part of the configuration, which may add to or replace the rest: {unseen}"
-                ))
-            }
-        }
+        let what = if process.files.is_empty() {
+            "the server's configuration"
+        } else {
+            "a part of the configuration, which may add to or replace the rest"
+        };
+        checked.not_checked.extend(process.unseen.iter().map(|unseen| format!("{what}: {unseen}")));
     }
     for path in &process.missing {
         checked

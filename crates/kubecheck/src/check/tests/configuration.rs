@@ -80,7 +80,10 @@ fn the_start_command_and_the_environment_count() {
         (&[("name: BAO_CLUSTER_ADDR", "name: OTHER")], "outage missing"),
         (&[(SEAL, "seal \"transit\" {}\n    cluster_addr = \"0.0.0.0:8201\"")], ""),
         (&[SECRET[0]], "outage file-not-mounted"),
-        (&[SECRET[0], ("openbao/openbao:", "own/openbao-plus:")], ""),
+        (
+            &[SECRET[0], ("openbao/openbao:", "own/openbao-plus:")],
+            "a part of the configuration, which may add to or replace the rest: /more/seal.hcl, which is on no volume",
+        ),
         (&[read_only], "outage read-only-root"),
         (&tmp, ""),
         (&[("server -config=/tmp/server.hcl", "server -dev")], "outage dev-mode"),
@@ -135,9 +138,16 @@ fn the_start_command_and_the_environment_count() {
 #[test]
 fn what_cannot_be_seen_is_unknown_and_not_missing() {
     let hidden = |more: &[Edit]| checked(&[&SECRET, more].concat());
-    expect_unknown(&hidden(&[(SEAL, "")]), "whether the servers unseal themselves");
-    expect_unknown(&hidden(&[(REGISTRATION, "")]), "whether the servers label their pods");
-    expect_unknown(&hidden(&CONSUL), "/more/seal.hcl in the Secret more");
+    for (edits, unknown) in [
+        (&[(SEAL, "")][..], "whether the servers unseal themselves"),
+        (&[(REGISTRATION, "")], "whether the servers label their pods"),
+        (&CONSUL, ""),
+    ] {
+        let mut found = hidden(edits);
+        let not_checked = std::mem::take(&mut found.not_checked).concat();
+        assert!(not_checked.ends_with("/more/seal.hcl in the Secret more"), "{not_checked}");
+        expect_unknown(&found, unknown);
+    }
     expect_unknown(
         &checked(&[(SEAL, ""), (ENV, "envFrom: [{ secretRef: { name: a } }]\n          env:\n")]),
         "unseal themselves",
