@@ -61,6 +61,25 @@ fn written_files_keep_their_secrets() {
 }
 
 #[test]
+fn git_stages_no_key_and_still_ignores_what_the_user_has_listed() {
+    for (name, expected) in
+        [("alphapulse", ".env .gitignore compose.yaml"), ("helpers", ".gitignore compose.yaml")]
+    {
+        let folder = tempfile::tempdir().unwrap();
+        fs::write(folder.path().join(".gitignore"), "notes").unwrap();
+        fs::write(folder.path().join("notes"), "").unwrap();
+        printed(&[name, "--out", folder.path().to_str().unwrap()]);
+        let git = |arguments: &[&str]| {
+            let output = Command::new("git").current_dir(&folder).args(arguments).output().unwrap();
+            String::from_utf8(output.stdout).unwrap()
+        };
+        git(&["init"]);
+        let untracked = git(&["ls-files", "--others", "--exclude-per-directory=.gitignore"]);
+        assert_eq!(untracked.lines().collect::<Vec<_>>().join(" "), expected);
+    }
+}
+
+#[test]
 fn errors_show_what_to_do() {
     let folder = tempfile::tempdir().unwrap();
     let out = folder.path().to_str().unwrap();

@@ -2,6 +2,7 @@
 
 use super::{API_PORT, CLUSTER_PORT, COMPOSE_FILE, ComposeError, FIRST_PORT, nodes_of};
 use std::fs::{self, DirBuilder};
+use std::io::Write;
 use std::net::Ipv4Addr;
 use std::os::unix::fs::DirBuilderExt;
 use std::path::{Path, PathBuf};
@@ -88,6 +89,7 @@ pub fn write_cluster_at(
 ) -> Result<(), ComposeError> {
     let compose = claim_folder(out)?;
     let tls = out.join("tls");
+    hide_from_git(&tls)?;
     let ca = if blueprint.tls.enabled {
         Some(RunCa::create(&tls).map_err(ComposeError::io("cannot write certificates to", &tls))?)
     } else {
@@ -95,6 +97,7 @@ pub fn write_cluster_at(
     };
     for node in nodes_of(blueprint, first_port) {
         let folder = out.join(&node.id);
+        hide_from_git(&folder)?;
         for disk in Disk::ALL {
             create_private(&folder.join(disk.folder()))?;
         }
@@ -156,8 +159,25 @@ pub fn write_helpers(out: &Path) -> Result<(), ComposeError> {
     fs::write(&compose, HELPERS).map_err(ComposeError::io("cannot write", &compose))
 }
 
-/// Writes a file atomically, with mode 0600.
+/// Adds a file or folder to the `.gitignore` beside it, so that `git add .` stages no key. The user's own
+/// entries stay, because `--out` may be the root of a repository.
+fn hide_from_git(path: &Path) -> Result<(), ComposeError> {
+    let list = path.with_file_name(".gitignore");
+    let entry = format!("/{}", path.file_name().unwrap_or_default().display());
+    let added = fs::File::options().read(true).append(true).create(true).open(&list).and_then(|mut file| {
+        let listed = std::io::read_to_string(&file)?;
+        if listed.lines().any(|line| line == entry) {
+            return Ok(());
+        }
+        let line_end = if listed.is_empty() || listed.ends_with('\n') { "" } else { "\n" };
+        writeln!(file, "{line_end}{entry}")
+    });
+    added.map_err(ComposeError::io("cannot write", &list))
+}
+
+/// Writes a file atomically, with mode 0600, and hides it from Git.
 pub fn write_private(path: &Path, content: &str) -> Result<(), ComposeError> {
+    hide_from_git(path)?;
     put_whole(path, content.as_bytes(), 0o600).map_err(ComposeError::io("cannot write", path))
 }
 
