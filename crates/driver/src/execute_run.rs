@@ -97,6 +97,7 @@ pub fn execute_run(
         Ok(folder) => folder,
         Err(error) => return harness_error(error.to_string()),
     };
+    let _in_use = folder.mark_in_use();
     terminal.line(&format!("{scenario}: {} (seed {seed})", planned.scenario.summary));
     if !planned.stretched.is_empty() {
         planned.stretched.iter().for_each(|line| lines.line(line));

@@ -235,6 +235,7 @@ impl Search<'_> {
         let started_at = jiff::Timestamp::now();
         let zero = Instant::now();
         let folder = RunFolder::create(&self.options.out, started_at, &scenario.name, self.seed)?;
+        let _in_use = folder.mark_in_use();
         let mut request = request(self.options, self.planned, scenario, self.seed, self.target);
         request.command = format!("vaultquake run {}", shrink::SCHEDULE);
         // The phases of dozens of runs would only clutter the terminal.

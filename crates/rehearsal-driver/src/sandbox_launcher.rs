@@ -146,6 +146,7 @@ impl CheckedSnapshot {
         let _lock = self.terminal.lock_machine()?;
         let folder = RunFolder::create(out, jiff::Timestamp::now(), &run.scenario.name, run.seed);
         let folder = folder.map_err(CommandError::setup)?;
+        let _in_use = folder.mark_in_use();
         let stop = Stop::default();
         let Some(_registered) = self.interrupts.register(&stop) else {
             return Ok((Exit::Interrupted, folder));

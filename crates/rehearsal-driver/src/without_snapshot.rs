@@ -61,6 +61,7 @@ fn upgrade(
     let stop = Stop::default();
     let folder = RunFolder::create(&rehearsal.out, began_at, &run.scenario.name, run.seed)?;
     let Some(_registered) = interrupts.register(&stop) else { return Ok((Exit::Interrupted, folder)) };
+    let _in_use = folder.mark_in_use();
     let exit = upgrade_in(&folder, (run, rehearsal), terminal, &stop, began_at);
     finish_folder(&folder)?;
     Ok((exit?, folder))

@@ -10,15 +10,16 @@ use std::path::{Path, PathBuf};
 use vaultquake_cluster::backend::attach::{HOOK_LOGS, intents_file};
 use vaultquake_cluster::sandbox::leftovers::has_copy;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::record::{RunFolder, SCENARIO_SOURCE, STATE_POINTER};
-use vaultquake_model::secret_scan::{Mask, Search};
+use vaultquake_model::record::{GIT_IGNORE, RunFolder, SCENARIO_SOURCE, STATE_POINTER};
+use vaultquake_model::secret_scan::{Masker, Search};
 
 /// An empty file that is written once all logs are masked. Only the process that carried out the run knows
 /// its secrets, so the logs of a killed run can never be masked.
 const LOGS_MASKED: &str = "logs-masked";
 /// The lists from which `clean` works, and the markers of the folder.
-const RECORDS: [&str; 9] = [
+const RECORDS: [&str; 10] = [
     "lock",
+    GIT_IGNORE,
     STATE_POINTER,
     LOGS_MASKED,
     "watchdog.log",
@@ -29,8 +30,7 @@ const RECORDS: [&str; 9] = [
     "docker.removed.jsonl",
 ];
 /// Files with secrets, or with the names of secrets, that a person or a later command needs.
-const NEEDED_LATER: [&str; 5] =
-    ["attach.json", "schedule.yaml", "smallest.yaml", "fixes.patch", "unread-keys.txt"];
+const NEEDED_LATER: [&str; 4] = ["attach.json", "schedule.yaml", "smallest.yaml", "unread-keys.txt"];
 
 /// What [`remove_secrets`] did. Paths are relative to the private folder.
 #[derive(Default)]
@@ -62,27 +62,30 @@ fn try_mask_logs(folder: &RunFolder) -> io::Result<()> {
     for secret in folder.secrets()?.iter().flat_map(|keys| &keys.secrets) {
         str::from_utf8(&secret.bytes).into_iter().for_each(|text| mask.add(text));
     }
+    let masker = &mask.masker()?;
     let private = folder.private();
-    for file in files_below(&private)? {
+    let (files, errors) = files_below(&private);
+    errors.into_iter().try_for_each(Err)?;
+    for file in files {
         let path = private.join(&file);
         if is_log(&file) && !is_record(&file) && fs::symlink_metadata(&path)?.is_file() {
-            mask_file(&path, mask)?;
+            mask_file(&path, masker)?;
         }
     }
     // The judge reads the servers' logs, so they change only if a server has written tokens to them.
     for entry in fs::read_dir(folder.logs())? {
         let log = entry?.path();
         if log.is_file() && !is_free_of_tokens(&log) {
-            mask_file(&log, mask)?;
+            mask_file(&log, masker)?;
         }
     }
     fs::write(private.join(LOGS_MASKED), "")
 }
 
 /// A program that is still writing keeps the old file, which has no name any more.
-fn mask_file(path: &Path, mask: &Mask) -> io::Result<()> {
+fn mask_file(path: &Path, masker: &Masker) -> io::Result<()> {
     let masked = tempfile::NamedTempFile::new_in(path.parent().unwrap_or(path))?;
-    mask.copy(BufReader::new(File::open(path)?), BufWriter::new(masked.as_file()))?;
+    masker.copy(BufReader::new(File::open(path)?), BufWriter::new(masked.as_file()))?;
     fs::set_permissions(&masked, fs::metadata(path)?.permissions())?;
     masked.persist(path).map(drop).map_err(|failed| failed.error)
 }
@@ -92,7 +95,8 @@ pub fn remove_secrets(folder: &RunFolder) -> Result<RemovedSecrets> {
     let private = folder.private();
     let facts = Facts::of(folder);
     let mut done = RemovedSecrets::default();
-    for file in files_below(&private).context(&format!("cannot read {}", private.display()))? {
+    let (files, unread) = files_below(&private);
+    for file in files {
         match facts.fate(&file, &private.join(&file)) {
             Fate::Stays => {}
             Fate::Moves => done.moved.push(file),
@@ -100,18 +104,24 @@ pub fn remove_secrets(folder: &RunFolder) -> Result<RemovedSecrets> {
         }
     }
     let source = folder.state().and_then(|state| state.find_private(SCENARIO_SOURCE));
-    let removals = done
-        .removed
-        .iter()
-        .map(|file| private.join(file))
-        .chain(source)
-        .map(|path| fs::remove_file(&path).context(&format!("cannot remove {}", path.display())));
     // Every file is tried, even after an error.
-    let results: Vec<_> = removals.chain(done.moved.iter().map(|file| move_to_state(folder, file))).collect();
+    let mut results: Vec<Result<()>> = unread.into_iter().map(|error| Err(error.into())).collect();
+    results
+        .extend(done.removed.iter().map(|file| private.join(file)).chain(source).map(|path| remove(&path)));
+    results.extend(done.moved.iter().map(|file| move_to_state(folder, file)));
     remove_empty_folders(&private);
     results.into_iter().collect::<Result<()>>()?;
+    // Git may take the folder only now.
+    remove(&private.join(GIT_IGNORE))?;
     folder.remove_empty_state().context("cannot remove the run's state folder")?;
     Ok(done)
+}
+
+fn remove(path: &Path) -> Result<()> {
+    match fs::remove_file(path) {
+        Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(()),
+        removed => removed.context(&format!("cannot remove {}", path.display())),
+    }
 }
 
 /// What is known of the run, from its private folder alone.
@@ -163,7 +173,8 @@ fn node_part(file: &Path) -> Option<&str> {
     file.strip_prefix("nodes").ok()?.iter().nth(1)?.to_str()
 }
 
-/// The configuration that Vaultquake wrote for a node is treated as a log, because it explains a failed start.
+/// The configuration that Vaultquake wrote for a node is treated as a log, because it explains a failed
+/// start.
 fn is_log(file: &Path) -> bool {
     let name = file.file_name().unwrap_or_default().to_string_lossy();
     match node_part(file) {
@@ -181,7 +192,8 @@ fn is_free_of_tokens(path: &Path) -> bool {
     found.is_ok_and(|found| found.tokens().is_none())
 }
 
-fn move_to_state(folder: &RunFolder, file: &Path) -> Result<()> {
+/// `file` is the path below the private folder.
+pub fn move_to_state(folder: &RunFolder, file: &Path) -> Result<()> {
     let from = folder.private().join(file);
     let to = folder.make_state_for_schedule()?.private().join(file);
     let moved = fs::create_dir_all(to.parent().unwrap_or(&to)).and_then(|()| match fs::rename(&from, &to) {
@@ -193,21 +205,30 @@ fn move_to_state(folder: &RunFolder, file: &Path) -> Result<()> {
     moved.context(&format!("cannot move {} to {}", from.display(), to.display()))
 }
 
-/// Everything but folders, by its path below `root`. Symbolic links are not followed.
-fn files_below(root: &Path) -> io::Result<Vec<PathBuf>> {
+/// Returns everything but folders, by its path below `root`, and the errors of the folders that cannot be
+/// read. Symbolic links are not followed.
+fn files_below(root: &Path) -> (Vec<PathBuf>, Vec<io::Error>) {
     let mut files = Vec::new();
+    let mut errors = Vec::new();
     let mut folders = vec![PathBuf::new()];
     while let Some(folder) = folders.pop() {
+        let path = root.join(&folder);
         // A program may have left a read-only folder in its home, as Go does.
-        let _ = fs::set_permissions(root.join(&folder), fs::Permissions::from_mode(0o700));
-        for entry in fs::read_dir(root.join(&folder))? {
-            let entry = entry?;
-            let list = if entry.file_type()?.is_dir() { &mut folders } else { &mut files };
-            list.push(folder.join(entry.file_name()));
-        }
+        let _ = fs::set_permissions(&path, fs::Permissions::from_mode(0o700));
+        let read = fs::read_dir(&path).and_then(|entries| {
+            for entry in entries {
+                let entry = entry?;
+                let list = if entry.file_type()?.is_dir() { &mut folders } else { &mut files };
+                list.push(folder.join(entry.file_name()));
+            }
+            Ok(())
+        });
+        errors.extend(
+            read.err().map(|error| io::Error::other(format!("cannot read {}: {error}", path.display()))),
+        );
     }
     files.sort();
-    Ok(files)
+    (files, errors)
 }
 
 fn remove_empty_folders(below: &Path) {

@@ -1,6 +1,7 @@
-//! Every command that takes credentials gets unique secrets, and must leave none of them in its output folder,
-//! the cache, the temporary folder, its state folder or its output. That holds after a pass, a failure, Ctrl-C,
-//! and SIGKILL followed by `clean`. The tests on Kubernetes are in `kubernetes`, which has the cluster.
+//! Every command that takes credentials gets unique secrets, and must leave none of them in its output
+//! folder, the cache, the temporary folder, its state folder or its output. That holds after a pass, a
+//! failure, Ctrl-C, and SIGKILL followed by `clean`. The tests on Kubernetes are in `kubernetes`, which has
+//! the cluster.
 
 mod markers;
 
@@ -113,8 +114,8 @@ fn attached_scenario(timeline: &str) -> String {
     fast(timeline).replace("server: { performance_multiplier: 1 }\n", "")
 }
 
-/// The hook that kills a node prints the token, the keys and a password of its own. The signals come while the
-/// leader is down, and the cluster must be healed all the same.
+/// The hook that kills a node prints the token, the keys and a password of its own. The signals come while
+/// the leader is down, and the cluster must be healed all the same.
 fn attach_file(testbed: &Testbed, ending: Ending) -> Result<(), Failed> {
     let before = testbed.snapshot()?;
     let mut marked = with_credentials("attach-file", testbed, ending);
@@ -164,8 +165,8 @@ fn token_in_the_environment(testbed: &Testbed, ending: Ending) -> Result<(), Fai
         "run scenario.yaml --backend attach --out out".to_owned(),
         format!("conform kv2/cas kv2/metadata --addr {address} --ca-cert {ca} --token-file token --out out"),
     ];
-    // These end within a moment, so no signal could reach them in the middle. Some go on without a valid token,
-    // so they fail at a closed port.
+    // These end within a moment, so no signal could reach them in the middle. Some go on without a valid
+    // token, so they fail at a closed port.
     let queried = if ending == Ending::Failure { "https://127.0.0.1:1" } else { address };
     let short = [
         format!("assess --cluster {queried} --plan --out out"),

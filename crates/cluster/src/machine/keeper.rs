@@ -1,11 +1,13 @@
 //! Ends a program of the user together with everything that it has started, however the harness ends.
 //!
 //! The kernel's parent-death signal reaches only a direct child, and a daemon leaves its process group. So a
-//! keeper process stands between the harness and the program. It is a subreaper: every orphan below it becomes
-//! its child. When the program ends, or the keeper gets SIGTERM, it kills its children until it has none.
+//! keeper process stands between the harness and the program. It is a subreaper: every orphan below it
+//! becomes its child. When the program ends, or the keeper gets SIGTERM, it kills its children until it has
+//! none.
 //!
 //! The keeper is a fork of the harness that never executes a program, so that it also works for users of the
-//! library. Other threads may have held locks at the fork, so it only makes system calls and allocates nothing.
+//! library. Other threads may have held locks at the fork, so it only makes system calls and allocates
+//! nothing.
 
 use rustix::fs::{Mode, OFlags};
 use rustix::process::{self, Pid, Signal, WaitId, WaitIdOptions, WaitOptions, WaitStatus};

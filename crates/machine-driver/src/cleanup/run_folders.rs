@@ -10,12 +10,14 @@ use vaultquake_cluster::machine::{FileLock, unmount_left};
 use vaultquake_cluster::sandbox::leftovers::remove_copy;
 use vaultquake_cluster::services;
 use vaultquake_model::record::{PRIVATE_DIR, RunFolder, RunSource, find_run_folders};
-use vaultquake_run::folder_secrets::{RemovedSecrets, remove_secrets};
+use vaultquake_run::folder_secrets::{RemovedSecrets, move_to_state, remove_secrets};
 use vaultquake_run::watchdog::{undo, wait_for_other_cleaners};
 
 /// For the folder of a run on an attached cluster that has the record of that cluster in it.
 const ROTATE: &str = "this folder had your cluster's token in it, and any unseal keys that the run was given. If it was ever \
                       uploaded, committed or shared, revoke that token and replace the keys";
+/// An assessment of an earlier release has this file in its private folder if its lines show a secret.
+const PATCH: &str = "fixes.patch";
 /// The runs of an assessment's rehearsals lie deepest below the output folder.
 const DEPTH_MAX: usize = 6;
 
@@ -42,12 +44,12 @@ pub async fn clean_run(
         return Err(CleanError::NotARun(folder.root().to_owned()));
     }
     let _turn = wait_for_other_cleaners(folder);
-    let lock =
-        FileLock::try_acquire(&folder.lock()).map_err(|error| CleanError::Failed(error.to_string()))?;
-    let Some(_lock) = lock else {
+    let lock = if folder.is_in_use() { Ok(None) } else { FileLock::try_acquire(&folder.lock()) };
+    let lock = lock.map_err(|error| CleanError::Failed(error.to_string()))?;
+    if lock.is_none() {
         cleaned.alive = true;
         return Ok(cleaned);
-    };
+    }
     if folder.private().join("attach.json").is_file() {
         cleaned.did.push(ROTATE.to_owned());
     }
@@ -103,24 +105,27 @@ fn clean_secrets(folder: &RunFolder, cleaned: &mut Cleaned) {
         return;
     }
     match remove_secrets(folder) {
-        Ok(RemovedSecrets { mut removed, moved }) => {
-            removed.retain(|file| file != Path::new(".gitignore"));
+        Ok(RemovedSecrets { removed, moved }) => {
             if !removed.is_empty() {
                 cleaned
                     .did
                     .push(format!("removed working files that can contain secrets: {}", names(&removed)));
             }
-            if let Some(state) = folder.state().filter(|_| !moved.is_empty()) {
-                let to = state.private();
-                cleaned.did.push(format!(
-                    "moved {} to {}, because of the secrets that may be in them",
-                    names(&moved),
-                    to.display()
-                ));
+            if !moved.is_empty() {
+                note_moved(folder, &moved, cleaned);
             }
         }
         Err(error) => cleaned.trouble.push(format!("secrets may be left: {error}")),
     }
+}
+
+fn note_moved(folder: &RunFolder, files: &[PathBuf], cleaned: &mut Cleaned) {
+    let Some(state) = folder.state() else { return };
+    cleaned.did.push(format!(
+        "moved files that can contain secrets to {}: {}",
+        state.private().display(),
+        names(files)
+    ));
 }
 
 /// Names the files and folders directly in the private folder to which these paths belong.
@@ -129,8 +134,8 @@ fn names(files: &[PathBuf]) -> String {
     first.iter().map(|name| format!("{PRIVATE_DIR}/{}", name.display())).collect::<Vec<_>>().join(", ")
 }
 
-/// Cleans every run folder below `out`, also those of suites and assessments. Returns those that had something
-/// to report.
+/// Cleans every run folder below `out`, also those of suites and assessments. Returns those that had
+/// something to report.
 pub async fn clean_out(out: &Path, say: &mut (dyn FnMut(&str) + Send)) -> Vec<Cleaned> {
     let mut all = Vec::new();
     let mut unseen = vec![(RunFolder::at(out), 0)];
@@ -142,8 +147,11 @@ pub async fn clean_out(out: &Path, say: &mut (dyn FnMut(&str) + Send)) -> Vec<Cl
                 Err(error) => cleaned.trouble.push(error.to_string()),
             }
         } else if depth < DEPTH_MAX {
-            if folder.root().join("assessment.json").is_file() {
-                clean_secrets(&folder, &mut cleaned);
+            if folder.root().join("assessment.json").is_file() && is_plain(&folder.private().join(PATCH)) {
+                match move_to_state(&folder, PATCH.as_ref()) {
+                    Ok(()) => note_moved(&folder, &[PATCH.into()], &mut cleaned),
+                    Err(error) => cleaned.trouble.push(error.into()),
+                }
             }
             let entries = fs::read_dir(folder.root()).into_iter().flatten().flatten();
             let below = entries.filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));
@@ -216,8 +224,18 @@ mod tests {
         let out = tempfile::tempdir().unwrap();
         let foreign = RunFolder::make(out.path().join("ssl")).unwrap();
         let files = ["lock", "server.key"].map(|name| foreign.write_secret(name, b"theirs").unwrap());
+        foreign.write_whole("assessment.json", b"{}").unwrap();
         assert!(clean_out(out.path(), &mut |_| {}).await.is_empty());
         assert!(files.iter().all(|file| file.exists()));
+    }
+
+    #[tokio::test]
+    async fn a_run_that_is_being_judged_is_untouched() {
+        let out = tempfile::tempdir().unwrap();
+        let folder = run_folder(out.path(), "judged");
+        drop(FileLock::try_acquire(&folder.lock()).unwrap().unwrap());
+        let _in_use = folder.mark_in_use();
+        assert!(clean_run(&folder, &mut |_| {}).await.unwrap().alive);
     }
 
     #[tokio::test]

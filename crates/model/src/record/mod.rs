@@ -29,7 +29,8 @@ pub use previous_runs::{SUITE_JSON, find_past_runs, read_suite};
 pub use read_problem::ReadProblem;
 pub use read_run::{ReadError, RunSource, SavedRun, read_run};
 pub use run_folder::{
-    BLUEPRINT, KNOWN_FINDINGS, PRIVATE_DIR, RunFolder, SCENARIO_SOURCE, find_run_folders, put_whole,
+    BLUEPRINT, GIT_IGNORE, KNOWN_FINDINGS, PRIVATE_DIR, RunFolder, SCENARIO_SOURCE, find_run_folders,
+    put_whole,
 };
 pub use scratch::Scratch;
 pub use state_folder::{STATE_POINTER, state_home};

@@ -10,6 +10,8 @@ use std::{fmt, fs};
 
 /// The working folder of a run, mode 0700. It may contain secrets until they are removed at the run's end.
 pub const PRIVATE_DIR: &str = "private";
+/// Keeps Git from taking the files of a folder.
+pub const GIT_IGNORE: &str = ".gitignore";
 /// The file extension of snapshots in the private folder.
 const SNAPSHOT: &str = "snap";
 /// A copy of the blueprint's file, unless the blueprint is a built-in one.
@@ -135,6 +137,21 @@ impl RunFolder {
         self.private().join("lock")
     }
 
+    /// Marks the folder as in use until the result is dropped. The run's own lock ends before the run is
+    /// judged, and `clean` must leave the folder alone until it is finished. Not every file system has locks.
+    pub fn mark_in_use(&self) -> Option<fs::File> {
+        fs::File::open(self.logs()).ok().filter(|logs| logs.lock().is_ok())
+    }
+
+    pub fn is_in_use(&self) -> bool {
+        let probe = fs::File::open(self.logs()).map(|logs| logs.try_lock_shared());
+        matches!(probe, Ok(Err(fs::TryLockError::WouldBlock)))
+    }
+
+    pub fn wait_until_unused(&self) {
+        let _ = fs::File::open(self.logs()).and_then(|logs| logs.lock_shared());
+    }
+
     /// Saves a snapshot of the cluster. The cluster's own keys encrypt it, but it is stored in the private
     /// folder all the same.
     pub fn write_snapshot(&self, name: &str, content: &[u8]) -> Result<PathBuf, RecordError> {
@@ -186,7 +203,7 @@ pub(super) fn create_private_folder(path: &Path) -> io::Result<()> {
 }
 
 pub(super) fn ignore_in_git(folder: &Path) -> io::Result<()> {
-    fs::write(folder.join(".gitignore"), "*\n")
+    fs::write(folder.join(GIT_IGNORE), "*\n")
 }
 
 /// Writes a file completely or not at all. It is written next to its final place and then moved, so nobody

@@ -19,11 +19,24 @@ const VALUE_BYTES_MIN: usize = 4;
 const ENCODED_BYTES_MIN: usize = 8;
 /// Output without line breaks is masked in pieces of this size.
 const LINE_BYTES_MAX: u64 = 16 << 20;
+/// The search for more values than this would need gigabytes of memory.
+const ALL_VALUES_BYTES_MAX: usize = 1 << 20;
 
 /// The secret values that are known so far. Clones share them.
 #[derive(Clone, Default)]
 pub struct Mask {
-    values: Arc<Mutex<BTreeSet<String>>>,
+    known: Arc<Mutex<KnownValues>>,
+}
+
+#[derive(Default)]
+struct KnownValues {
+    values: BTreeSet<String>,
+    bytes: usize,
+}
+
+/// Replaces the secrets that were known when it was made.
+pub struct Masker {
+    values: AhoCorasick,
 }
 
 impl Mask {
@@ -32,8 +45,12 @@ impl Mask {
         if secret.starts_with("-----BEGIN ") {
             return;
         }
-        let lines = secret.lines().map(str::trim).filter(|line| line.len() >= VALUE_BYTES_MIN);
-        self.values.lock().unwrap().extend(lines.map(str::to_owned));
+        let mut known = self.known.lock().unwrap();
+        for line in secret.lines().map(str::trim).filter(|line| line.len() >= VALUE_BYTES_MIN) {
+            if known.bytes <= ALL_VALUES_BYTES_MAX && known.values.insert(line.to_owned()) {
+                known.bytes += line.len();
+            }
+        }
     }
 
     /// Adds every string in a JSON document.
@@ -58,24 +75,56 @@ impl Mask {
 
     /// Adds the values in a shell command that follow a name such as `DB_PASSWORD=` or `--token`.
     pub fn add_command(&self, line: &str) {
-        let words = shlex::Shlex::new(line).collect::<Vec<_>>();
+        self.add_arguments(&shlex::Shlex::new(line).collect::<Vec<_>>());
+    }
+
+    /// Does the same for a command that is already split into words. A word may be a line for a shell.
+    pub fn add_arguments(&self, words: &[String]) {
         let assigned = words.iter().filter_map(|word| word.split_once('='));
         let options = words.array_windows().filter(|[name, _]| name.starts_with('-'));
         for (name, value) in assigned.chain(options.map(|[name, value]| (&**name, &**value))) {
             if is_secret_name(name) {
                 self.add(value);
+                // The splitting knows no operators, so the value of `PASSWORD=word;` has the semicolon.
+                self.add(value.split([';', '&', '|', ')', '>']).next().unwrap_or(value));
             }
         }
+        words.iter().filter(|word| word.contains(' ')).for_each(|line| self.add_command(line));
     }
 
+    /// Fails if more values were added than can be searched for.
+    pub fn masker(&self) -> io::Result<Masker> {
+        let known = self.known.lock().unwrap();
+        if known.bytes > ALL_VALUES_BYTES_MAX {
+            return Err(io::Error::other("the programs have handled more than 1 MiB of secret values"));
+        }
+        let mut patterns = Vec::new();
+        for value in &known.values {
+            let in_json = Value::from(value.as_str()).to_string();
+            patterns.push(in_json.as_bytes()[1..in_json.len() - 1].to_vec());
+            let is_long = value.len() >= ENCODED_BYTES_MIN;
+            let encodings = spellings(value.as_bytes()).into_iter();
+            patterns.extend(encodings.filter(|it| is_long || !it.form.contains("base64")).map(|it| it.bytes));
+        }
+        Ok(Masker { values: AhoCorasick::new(patterns).map_err(io::Error::other)? })
+    }
+
+    /// Returns the text with every secret replaced.
+    pub fn text(&self, text: &str) -> String {
+        let mut masked = Vec::new();
+        let copied = self.masker().and_then(|masker| masker.copy(text.as_bytes(), &mut masked));
+        String::from_utf8_lossy(if copied.is_ok() { &masked } else { REPLACEMENT }).into_owned()
+    }
+}
+
+impl Masker {
     /// Copies text, with every secret replaced.
     pub fn copy(&self, mut from: impl BufRead, mut to: impl Write) -> io::Result<()> {
-        let known = self.search_for_values()?;
         let mut forms = secret_forms::Finder::default();
         let mut line = Vec::new();
         while from.by_ref().take(LINE_BYTES_MAX).read_until(b'\n', &mut line)? > 0 {
             let mut secrets = forms.secrets_in(&line);
-            secrets.extend(known.find_overlapping_iter(&line).map(|found| found.range()));
+            secrets.extend(self.values.find_overlapping_iter(&line).map(|found| found.range()));
             secrets.sort_by_key(|secret| secret.start);
             let mut written = 0;
             for (index, secret) in secrets.into_iter().enumerate() {
@@ -90,25 +139,6 @@ impl Mask {
             line.clear();
         }
         to.flush()
-    }
-
-    /// Returns the text with every secret replaced.
-    pub fn text(&self, text: &str) -> String {
-        let mut masked = Vec::new();
-        let copied = self.copy(text.as_bytes(), &mut masked);
-        String::from_utf8_lossy(if copied.is_ok() { &masked } else { REPLACEMENT }).into_owned()
-    }
-
-    fn search_for_values(&self) -> io::Result<AhoCorasick> {
-        let mut patterns = Vec::new();
-        for value in self.values.lock().unwrap().iter() {
-            let in_json = Value::from(value.as_str()).to_string();
-            patterns.push(in_json.as_bytes()[1..in_json.len() - 1].to_vec());
-            let is_long = value.len() >= ENCODED_BYTES_MIN;
-            let encodings = spellings(value.as_bytes()).into_iter();
-            patterns.extend(encodings.filter(|it| is_long || !it.form.contains("base64")).map(|it| it.bytes));
-        }
-        AhoCorasick::new(patterns).map_err(io::Error::other)
     }
 }
 
@@ -140,7 +170,28 @@ mod tests {
         );
     }
 
+    #[test]
+    fn secrets_are_found_before_operators_and_in_nested_commands() {
+        let mask = Mask::default();
+        mask.add_command("export A_TOKEN=first; sh -c 'B_TOKEN=second ./shop'");
+        mask.add_arguments(&["./shop", "--password", "it's third"].map(str::to_owned));
+        assert_eq!(mask.text("first, second, it's third"), "(secret), (secret), (secret)");
+    }
+
+    #[test]
+    fn too_many_values_are_an_error_and_never_left_out() {
+        let mask = Mask::default();
+        (0..1100).for_each(|number| mask.add(&format!("{number:01000}")));
+        assert!(mask.masker().is_err());
+        assert_eq!(mask.text("anything"), "(secret)");
+    }
+
     proptest! {
+        #[test]
+        fn any_command_can_be_read(line in "([ '\"\\\\=#;a]|--token){0,24}") {
+            Mask::default().add_command(&line);
+        }
+
         #[test]
         fn a_known_value_never_survives(secret in "[!-~]{9,40}", before in ".{0,30}", after in ".{0,30}") {
             let mask = Mask::default();
@@ -161,7 +212,7 @@ mod tests {
         ) {
             let text = pieces.concat();
             let mut masked = Vec::new();
-            Mask::default().copy(&text[..], &mut masked).unwrap();
+            Mask::default().masker().unwrap().copy(&text[..], &mut masked).unwrap();
             let lines = |bytes: &[u8]| bytes.iter().filter(|byte| **byte == b'\n').count();
             prop_assert_eq!(lines(&masked), lines(&text));
         }

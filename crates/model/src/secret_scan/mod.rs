@@ -17,6 +17,6 @@ mod secrets;
 mod token_form;
 
 pub use encodings::{Encoding, spellings};
-pub use mask::Mask;
+pub use mask::{Mask, Masker};
 pub use search::{Found, Hit, Search};
 pub use secrets::{RunSecrets, Secret};

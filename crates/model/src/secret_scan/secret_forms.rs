@@ -66,6 +66,11 @@ impl Finder {
         let mut secrets = Vec::new();
         let mut key_start = self.is_in_key.then_some(0);
         for found in search.find_overlapping_iter(line) {
+            // Reading a secret again for each clue inside it would take quadratic time.
+            let is_covered = secrets.last().is_some_and(|last: &Range<usize>| found.end() <= last.end);
+            if is_covered && !matches!(clues[found.pattern()], Clue::KeyBoundary) {
+                continue;
+            }
             let before = &line[..found.start()];
             let after = &line[found.end()..];
             let in_line = |part: Range<usize>| found.end() + part.start..found.end() + part.end;
@@ -104,8 +109,9 @@ fn count_while(bytes: &[u8], fits: impl Fn(u8) -> bool) -> usize {
 /// The length of a token after its prefix, if a token begins there.
 fn token_rest(before: &[u8], after: &[u8]) -> Option<usize> {
     let is_plain = |byte: u8| byte.is_ascii_alphanumeric() || b"_-".contains(&byte);
-    // The `n` of an escaped line break may stand before a token.
-    let is_in_word = before.last().is_some_and(|byte| is_plain(*byte)) && !before.ends_with(b"\\n");
+    // Escapes such as `\n` and `%3D`, and the codes of colours, end with a letter too.
+    let ends_an_escape = matches!(before, [.., b'\\', _] | [.., b'%', _, _] | [.., b'0'..=b'9' | b'[', b'm']);
+    let is_in_word = before.last().is_some_and(|byte| is_plain(*byte)) && !ends_an_escape;
     if is_in_word {
         return None;
     }
@@ -121,11 +127,13 @@ fn assigned_value(name: &[u8], after: &[u8]) -> Option<Range<usize>> {
     let quote = *after.get(start)?;
     if is_quote(quote) {
         let value = &after[start + 1..];
-        let is_end = |at: &usize| value[*at] == quote && !value[..*at].ends_with(b"\\");
+        // In JSON inside a string, both quotes are escaped.
+        let is_nested = after[start - 1] == b'\\';
+        let is_end = |at: &usize| value[*at] == quote && value[..*at].ends_with(b"\\") == is_nested;
         return Some(start + 1..start + 1 + (0..value.len()).find(is_end).unwrap_or(value.len()));
     }
     // Errors have a colon after any word, as in "cannot renew token: permission denied".
-    let is_password = name.eq_ignore_ascii_case(b"password");
+    let is_password = name.eq_ignore_ascii_case(b"password") && !is_quote(after[sign_at.saturating_sub(1)]);
     (sign == b'=' || is_password).then(|| start..start + count_while(&after[start..], |byte| byte != b' '))
 }
 
@@ -151,6 +159,10 @@ mod tests {
             (r#"{"api_key": "a \" b", "user": "x"}"#, r#"{"api_key": "(secret)", "user": "x"}"#),
             ("{'secret_id': 'abc'}", "{'secret_id': '(secret)'}"),
             ("password: hunter2", "password: (secret)"),
+            ("id\x1b[2m=\x1b[0ms.madeUpMadeUpMadeUpMadeUp ok", "id\x1b[2m=\x1b[0m(secret) ok"),
+            ("?t%3Ds.madeUpMadeUpMadeUpMadeUp", "?t%3D(secret)"),
+            (r#""{\"token\":\"abc\",\"user\":\"x\"}""#, r#""{\"token\":\"(secret)",\"user\":\"x\"}""#),
+            (r#"{"password":null,"user":"x"}"#, r#"{"password":null,"user":"x"}"#),
         ] {
             assert_eq!(Mask::default().text(text), masked);
         }

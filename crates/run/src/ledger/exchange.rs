@@ -13,6 +13,8 @@ const HELD_FOR_MAX: Duration = Duration::from_secs(2);
 /// A token or the id of a lease may follow the next part of these paths.
 const BEFORE_CREDENTIALS: [&str; 4] = ["auth/token/", "sys/leases/", "sys/renew", "sys/revoke"];
 const REJECTED_MAX: usize = 20;
+/// The paths below `sys/` that return secrets.
+const SECRET_SOURCES: [&str; 3] = ["sys/wrapping/", "sys/tools/", "sys/policies/password/"];
 /// These fields of requests and responses are no secrets. Masking them would only make a log hard to read.
 const PUBLIC_FIELDS: [&str; 7] = ["metadata", "keys", "role", "name", "ttl", "ciphertext", "serial_number"];
 
@@ -58,11 +60,11 @@ impl Ledger {
         Exchange { ledger: self, request, body, identity: ClientIdentity::None, revokes, sent_ms }
     }
 
-    /// Notes the values of a request or a response as secrets. The paths that manage tokens, leases and mounts
-    /// carry no secret but tokens, which are masked by their form.
+    /// Notes the values of a request or a response as secrets. The paths that manage tokens, leases and
+    /// mounts carry no secret but tokens, which are masked by their form.
     fn mask_fields(&self, request: &RecordedRequest, fields: &Value) {
         let is_management = request.path.starts_with("sys/") || request.path.starts_with("auth/token/");
-        if is_management && !request.path.starts_with("sys/wrapping/") {
+        if is_management && !SECRET_SOURCES.iter().any(|start| request.path.starts_with(start)) {
             return;
         }
         for (name, value) in fields.as_object().into_iter().flatten() {
@@ -99,6 +101,7 @@ impl Exchange<'_> {
         self.request.status = Some(status);
         let body: Value = serde_json::from_slice(body).unwrap_or_default();
         self.ledger.mask_fields(&self.request, &body["data"]);
+        self.ledger.mask.add_strings_of(&body["auth"]["client_token"]);
         let mut state = self.ledger.state();
         if self.request.is_served() {
             self.note_credentials(&mut state, &body);

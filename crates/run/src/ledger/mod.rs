@@ -128,6 +128,7 @@ impl Ledger {
     }
 
     pub fn give_token(&self, token: &str, ttl: Duration) {
+        self.mask.add(token);
         self.state().unused = Some((token.to_owned(), ttl.as_secs() as u32));
     }
 

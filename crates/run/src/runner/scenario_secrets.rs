@@ -6,8 +6,7 @@ use vaultquake_model::{ActionKind, Scenario};
 
 pub(super) fn note_secrets_of(scenario: &Scenario, mask: &Mask) {
     for application in &scenario.deployment.client_path.applications {
-        // The command is either a list of words, or has a whole line for the shell as one word.
-        mask.add_command(&application.program.command.join(" "));
+        mask.add_arguments(&application.program.command);
         application.probe.iter().for_each(|line| mask.add_command(line));
         let secrets = application.secrets.iter().flat_map(|file| parse_secrets(&file.text)).flatten();
         for (_, value) in secrets.flat_map(|(_, fields)| fields).flatten() {

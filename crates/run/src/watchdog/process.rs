@@ -88,8 +88,9 @@ fn open_log(folder: &RunFolder) -> io::Result<File> {
     OpenOptions::new().create(true).append(true).mode(0o600).open(folder.private().join("watchdog.log"))
 }
 
-/// Waits until no watchdog and no `clean` works on the folder, and keeps them out until the result is dropped.
-/// So whoever then finds the run's own lock taken knows that the run is alive. Not every file system has locks.
+/// Waits until no watchdog and no `clean` works on the folder, and keeps them out until the result is
+/// dropped. So whoever then finds the run's own lock taken knows that the run is alive. Not every file system
+/// has locks.
 pub fn wait_for_other_cleaners(folder: &RunFolder) -> Option<File> {
     File::open(folder.private()).ok().filter(|private| private.lock().is_ok())
 }
@@ -102,6 +103,7 @@ pub fn wait_for_death(folder: &RunFolder) -> bool {
     let _ = io::stdin().read_to_end(&mut last);
     let has_died = last.last() != Some(&ORDERLY);
     if has_died {
+        folder.wait_until_unused();
         // The kernel may close the pipe of a dying process before it frees the lock.
         let _turn = wait_for_other_cleaners(folder);
         let _ = FileLock::acquire(&folder.lock(), LOCK_WITHIN, &mut |_| {});

@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::attach::{
-    AttachCluster, HOOK_WITHIN, HookProcess, OpenFault, OpenIntent, intents_file, open_intents,
+    AttachCluster, HOOK_WITHIN, HookProcess, IntentLog, OpenFault, OpenIntent, intents_file, open_intents,
 };
 use vaultquake_cluster::backend::{
     Cluster, ClusterError, Credentials, HostFault, Hosts, Node, Signal, active_node,
@@ -15,7 +15,7 @@ use vaultquake_cluster::bootstrap::{
     CreatedResource, ResourceLog, join, joins_by_itself, made_file, remove, unseal,
 };
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::record::{RunFolder, STATE_POINTER};
+use vaultquake_model::record::RunFolder;
 use vaultquake_model::{AttachFile, NodeId, bail};
 
 /// What is needed to undo changes on a cluster later. It can contain the user's token, so it is
@@ -50,6 +50,8 @@ const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 impl AttachRecord {
     pub fn write(&self, folder: &RunFolder) -> Result<(), vaultquake_model::record::RecordError> {
         let text = serde_json::to_vec(self).expect("plain data serialises");
+        // The list of intents also marks the folder as that of an attached cluster.
+        IntentLog::open(&intents_file(&folder.private()))?;
         folder.make_state()?.write_secret(NAME, &text).map(drop)
     }
 
@@ -72,8 +74,8 @@ impl AttachRecord {
     }
 }
 
-/// Heals and removes everything that is left according to the folder, and then the [`AttachRecord`]. `say` gets
-/// each step as it is done.
+/// Heals and removes everything that is left according to the folder, and then the [`AttachRecord`]. `say`
+/// gets each step as it is done.
 pub async fn undo(folder: &RunFolder, say: &mut (dyn FnMut(&str) + Send)) -> CleanupReport {
     let mut log = UndoLog { report: undo_so_far(folder, say).await, say };
     if log.report.trouble.is_empty()
@@ -126,7 +128,7 @@ async fn try_undo(folder: &RunFolder, log: &mut UndoLog<'_>) -> Result<()> {
     let open = open_intents(&intents_file(&private))?;
     let made: Vec<CreatedResource> = ResourceLog::read(&made_file(&private))?;
     // `conform` also lists what it creates on a cluster of its own, which has ended with it.
-    let is_attached = intents_file(&private).exists() || private.join(STATE_POINTER).exists();
+    let is_attached = intents_file(&private).exists();
     if open.is_empty() && made.is_empty() || !is_attached {
         return Ok(());
     }
@@ -339,7 +341,6 @@ async fn manual_steps(cluster: &AttachCluster, id: &NodeId) -> String {
 mod tests {
     use super::*;
     use std::os::unix::process::{CommandExt, ExitStatusExt};
-    use vaultquake_cluster::backend::attach::IntentLog;
     use vaultquake_cluster::backend::attach::testing::{CLUSTER_ID, FakeCluster};
     use vaultquake_model::HookName;
 

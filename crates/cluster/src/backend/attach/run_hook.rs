@@ -1,12 +1,13 @@
-//! Runs the shell commands of an attach file. Their output may contain secrets, so it is saved only after they
-//! are masked, and no error quotes it. Only the terminal may show its last lines. Whether a hook may run is
-//! decided before.
+//! Runs the shell commands of an attach file. Their output may contain secrets, so it is saved only after
+//! they are masked, and no error quotes it. Only the terminal may show its last lines. Whether a hook may run
+//! is decided before.
 
 use super::intent_log::HookProcess;
 use crate::machine::own_program;
 use rustix::process::{Pid, Signal, kill_process_group};
 use std::fs::{self, File, OpenOptions};
-use std::io::{self, BufReader, BufWriter, Seek};
+use std::io::{self, BufReader, BufWriter};
+use std::os::fd::AsRawFd;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::PathBuf;
 use std::process::Stdio;
@@ -76,7 +77,7 @@ impl HookRunner {
         let peers: Vec<_> = peers.iter().map(NodeId::as_str).collect();
         let cannot = |error: &Error| format!("{name} cannot be run in {}: {error}", self.hooks_in.display());
         // A file without a name, so that nothing unmasked is left even if we are killed.
-        let mut output = tempfile::tempfile().explain(cannot)?;
+        let output = tempfile::tempfile().explain(cannot)?;
         let mut child = Command::new("sh")
             // The shell waits for a line before it runs the command. If we die first, that line never comes.
             .args(["-c", r#"read -r go && exec sh -c "$0" </dev/null"#])
@@ -119,7 +120,7 @@ impl HookRunner {
         }
         self.mask.add_command(command);
         // A full disk must not turn a heal that has succeeded into a failure.
-        let _ = output.rewind().and_then(|()| self.mask.copy(BufReader::new(output), BufWriter::new(log)));
+        let _ = self.save(&output, log);
         match ended {
             Ok(Ok(status)) if status.success() => Ok(began.elapsed()),
             Ok(Ok(status)) => bail!("{name} failed with {status}; {where_output}"),
@@ -128,6 +129,12 @@ impl HookRunner {
             }
             Err(_) => bail!("{name} was killed after {} s; {where_output}", within.as_secs_f64()),
         }
+    }
+
+    /// The output is opened again, because a process that the hook has left may still write at its offset.
+    fn save(&self, output: &File, log: File) -> io::Result<()> {
+        let output = File::open(format!("/proc/self/fd/{}", output.as_raw_fd()))?;
+        self.mask.masker()?.copy(BufReader::new(output), BufWriter::new(log))
     }
 
     /// The last lines of the latest output of this hook of the node.
