@@ -105,7 +105,10 @@ fn without_text(template: &str, stanza: &Hcl) -> String {
         });
         match kind {
             TokenKind::Text | TokenKind::Comment | TokenKind::Quoted if !is_public => {
-                new.extend(text.split_inclusive('\n').map(masked));
+                let [open, inner, close] = delimited(token);
+                new += open;
+                new.extend(inner.split_inclusive('\n').map(masked));
+                new += close;
             }
             _ => new += text,
         }
@@ -115,15 +118,28 @@ fn without_text(template: &str, stanza: &Hcl) -> String {
     new
 }
 
-/// Keeps a key such as `PASSWORD=` before an action, and the punctuation around other text.
+/// The quotes of a string or the marks of a comment, and the text between them. One that is open stays so.
+fn delimited(Token { kind, text }: Token<'_>) -> [&str; 3] {
+    let (open, rest) = text.split_at(match kind {
+        TokenKind::Quoted => 1,
+        TokenKind::Comment => 2,
+        _ => 0,
+    });
+    let close = if kind == TokenKind::Comment { "*/" } else { open };
+    let is_escaped =
+        |inner: &str| open == "\"" && (inner.len() - inner.trim_end_matches('\\').len()) % 2 == 1;
+    rest.strip_suffix(close)
+        .filter(|inner| !is_escaped(inner))
+        .map_or([open, rest, ""], |inner| [open, inner, close])
+}
+
+/// Keeps a key such as `PASSWORD=` before an action, a line that has only brackets, and the space around any
+/// other text. The punctuation at its ends may belong to a password.
 fn masked(line: &str) -> String {
     let is_name = |key: &str| key.chars().all(|letter| letter.is_ascii_uppercase() || letter == '_');
-    let is_content = |letter: char| !letter.is_whitespace() && !"\"`/*{}[],".contains(letter);
-    if line.strip_suffix('=').is_some_and(is_name) {
+    let is_layout = |letter: char| letter.is_whitespace() || "\"{}[],".contains(letter);
+    if line.strip_suffix('=').is_some_and(is_name) || line.chars().all(is_layout) {
         return line.to_owned();
     }
-    let Some(start) = line.find(is_content) else { return line.to_owned() };
-    let content = line.trim_end_matches(|letter| !is_content(letter));
-    let is_escaping = (content.len() - content.trim_end_matches('\\').len()) % 2 == 1;
-    [&line[..start], STAND_IN, if is_escaping { "\\" } else { "" }, &line[content.len()..]].concat()
+    line.replacen(line.trim(), STAND_IN, 1)
 }

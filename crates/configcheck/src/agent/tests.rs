@@ -59,6 +59,13 @@ fn a_syntax_error_stays_and_shows_no_secret() {
 }
 
 #[test]
+fn the_punctuation_of_a_password_goes_with_it() {
+    let template = |text: &str| format!("template {{\n contents = <<E\n{text}\nE\n}}");
+    let new = replaced(&template(r#"*[hunter2}, {{ or .a "/hunter2\"" `*hunter2"` }}"#));
+    assert_eq!(new, template(r#"text {{ or .a "text" `text` }}"#));
+}
+
+#[test]
 fn a_computed_path_is_noticed() {
     assert!(Template::parse("{{ secret (printf \"kv/%s\" .) }}", &Hcl::Block(Vec::new())).computes_path);
 }

@@ -49,11 +49,27 @@ pub fn words(text: &str) -> Option<Vec<Word>> {
                     _ => None,
                 };
                 let start = word.as_ptr().addr() - text.as_ptr().addr() - HEAD.len();
-                found.push(Word { span: start..start + word.len(), position, effect, value_of });
+                let is_format = matches!(before, [.., "set-header" | "add-header" | "hdr", _]);
+                // The `!` of a condition is no part of the ACL's name.
+                let negation = usize::from(
+                    is_in_condition(before) && open_test(before).is_none() && word.starts_with('!'),
+                );
+                let span = start + negation..start + word.len();
+                found.push(Word {
+                    span,
+                    position,
+                    effect,
+                    expands: is_format || !position.is_value(),
+                    value_of,
+                });
             }
         }
     }
     Some(found)
+}
+
+fn is_in_condition(before: &[&str]) -> bool {
+    before.iter().any(|word| matches!(*word, "if" | "unless"))
 }
 
 /// A section that checks a path outside the API is that of another application.
@@ -76,27 +92,33 @@ fn classify(before: &[&str], word: &str) -> (Position, WordEffect) {
         || matches!(before, ["stats", "socket", ..] | ["option", "forwardfor" | "originalto", ..])
         || matches!(before, ["http-check" | "tcp-check", "connect", ..] | ["option"]);
     match *before {
-        ["stats", "auth"] => (Password, Display),
-        ["user", _, .., "password" | "insecure-password"] => (Password, Request),
-        [_, _, ..] if before.contains(&"if") || before.contains(&"unless") => (Text, Display),
+        ["stats", "auth"] => (Login, Display),
+        ["user", _, .., "password" | "insecure-password"] => (Credential, Request),
+        ["setenv" | "presetenv", _] => (Value, Request),
+        [_, _, ..] if is_in_condition(before) => (Text, Display),
         [_] if is_in(WITH_NAME, first) => (Name, Result),
         [_] if first.starts_with("ssl-default-") && !first.ends_with("options") => (Name, Result),
         [_] | [_, _] if is_in(WITH_TWO_NAMES, first) => (Name, Result),
         ["server-template", _, _] | ["capture", _, "header"] | ["balance", "url_param"] => (Name, Result),
         ["cookie", .., "domain"] | ["filter", .., "config"] => (Name, Result),
-        [.., "cookie" | "agent-send" | "ca-sign-pass" | "redir" | "comment"] => (Text, Display),
+        [.., "ca-sign-pass"] | [.., "dynamic-cookie-key"] => (Credential, Display),
+        [.., "cookie" | "agent-send" | "redir" | "comment"] => (Value, Display),
         _ if is_setting && is_in(NAME_OPTIONS, previous) => (Name, Result),
         _ if is_setting => (Setting, Result),
         ["tcp-check", .., "send-binary" | "binary"] => (Hex, Match),
         [_, "expect", .., "status" | "rstatus" | "min-recv"] => (Setting, Match),
+        [_, "expect", .., "string"] => (Value, Match),
+        [_, "expect", .., "rstring"] => (Pattern, Match),
         [_, "expect", ..] => (Text, Match),
         [_, action] if is_in(HEADER_ACTIONS, action) => (Name, Request),
         ["http-check", .., "hdr"] => (Name, Request),
         ["http-request" | "http-check", .., "set-header" | "add-header" | "hdr", name] => {
             (position_in_header(name), Request)
         }
+        [_, "replace-header" | "replace-value", _] => (Pattern, Display),
+        [_, "replace-header" | "replace-value", _, _] => (Text, Display),
         [_, action, name, ..] if is_in(HEADER_ACTIONS, action) => (position_in_header(name), Display),
-        [_, "replace-path" | "replace-pathq" | "replace-uri"] => (Text, effect_of_path_regex(word)),
+        [_, "replace-path" | "replace-pathq" | "replace-uri"] => (Pattern, effect_of_path_regex(word)),
         _ if is_rule && is_in(RULE_NAME_OPTIONS, previous) => (Name, Result),
         [_, "set-timeout", _] => (Setting, Result),
         _ if is_in(NUMBER_OPTIONS, previous) => (Setting, Request),
@@ -129,17 +151,24 @@ fn classify_in_test(test: &[&str], word: &str) -> (Position, WordEffect) {
         || fetch.ends_with("_len")
         || fetch.ends_with("_val")
         || sample.split(['(', ',']).any(|name| HAPROXY.group(name) == Some(KeywordGroup::Number));
+    let (subject, suffix) = fetch.split_once('_').unwrap_or((fetch, ""));
+    let method = if method.is_empty() { suffix } else { method };
+    let is_path = is_in("path pathq url base capture.req.uri", subject) && suffix != "param";
     let position = match test {
         [.., "-f"] => Position::Name,
         [.., "-m"] => Position::Text,
+        _ if is_in("-i -f -m -n -M -u --", word) => Position::Text,
         _ if is_number => Position::Setting,
-        _ if method == "bin" || method.is_empty() && fetch.contains("payload") => Position::Hex,
+        _ if method == "bin" || !test.contains(&"-m") && fetch.contains("payload") => Position::Hex,
         _ if is_in("src dst", fetch) || fetch.contains("_sni") => Position::Name,
         _ if fetch.contains("hdr") => position_in_header(argument),
-        _ => Position::Text,
+        _ if is_in("http_auth_bearer http_auth_pass", fetch) => Position::Credential,
+        _ if is_path => Position::Text,
+        _ => Position::Value,
     };
-    let (subject, suffix) = fetch.split_once('_').unwrap_or((fetch, ""));
-    let effect = match (subject, if method.is_empty() { suffix } else { method }) {
+    let is_regex = method == "reg" && (position.is_value() || is_path && position == Position::Text);
+    let position = if is_regex { Position::Pattern } else { position };
+    let effect = match (subject, method) {
         _ if suffix == "param" => WordEffect::Match,
         ("path" | "pathq" | "url", "reg") => effect_of_path_regex(word),
         ("path" | "pathq" | "url", "sub" | "dir" | "end") | ("base", _) => WordEffect::Result,

@@ -1,8 +1,9 @@
 //! Makes the copy of a haproxy.cfg or an nginx.conf that has only what is known to be public.
 //!
-//! No list of secrets is ever complete, so every piece of a word gets a stand-in unless its position or the
-//! vocabulary vouches for it. A gap in those lists costs a result, and discloses nothing.
+//! No list of secrets is ever complete, so every value gets a stand-in unless its position or the vocabulary
+//! vouches for all of it. A gap in those lists costs a result, and discloses nothing.
 
+mod decoded;
 mod haproxy;
 mod nginx;
 mod pieces;
@@ -18,7 +19,7 @@ use stand_ins::{Alphabet, Piece, STAND_IN_LENGTH, stand_ins};
 use std::collections::{BTreeSet, HashMap};
 use std::ops::Range;
 use vaultquake_model::FileDifference;
-use word::{Position, Program, Word, WordEffect};
+use word::{Position, Program, Word, WordEffect, unquoted};
 
 pub fn replace_haproxy_secrets(file: &mut EditedFile) {
     replace(file, Program::Haproxy, haproxy::words);
@@ -40,8 +41,8 @@ fn replace(file: &mut EditedFile, program: Program, words: fn(&str) -> Option<Ve
     follow_variables(&file.text, &mut words);
     let public = Public::new(program, &file.text, &words);
     let mut pieces: Vec<_> =
-        words.iter().flat_map(|word| fitted(word, public.private_pieces(word))).collect();
-    mark_partial_matches(&file.text, &mut pieces);
+        words.iter().flat_map(|word| fitted(&file.text, word, public.private_pieces(word))).collect();
+    mark_partial_matches(&mut pieces);
     let mut minor = Vec::new();
     let mut decisive = Vec::new();
     let mut added = 0;
@@ -102,11 +103,18 @@ fn follow_variables(text: &str, words: &mut [Word]) {
 }
 
 /// The key of a map gets one stand-in if several would make it too long.
-fn fitted(word: &Word, pieces: Vec<Piece>) -> Vec<Piece> {
+fn fitted(text: &str, word: &Word, pieces: Vec<Piece>) -> Vec<Piece> {
     let length = pieces.iter().fold(word.span.len(), |sum, piece| sum + STAND_IN_LENGTH - piece.span.len());
     match pieces.iter().map(|piece| piece.effect).max() {
         Some(effect) if word.position == Position::MapKey && length > nginx::MAP_KEY_BYTES_MAX => {
-            vec![Piece { span: word.span.clone(), alphabet: Alphabet::Plain, effect }]
+            let text = unquoted(&text[word.span.clone()]).to_owned();
+            vec![Piece {
+                span: word.span.clone(),
+                text,
+                quotes: String::new(),
+                alphabet: Alphabet::Plain,
+                effect,
+            }]
         }
         _ => pieces,
     }
@@ -114,13 +122,13 @@ fn fitted(word: &Word, pieces: Vec<Piece>) -> Vec<Piece> {
 
 /// A pattern may match a part of a value that the file sets, or several that it joins. Their stand-ins do
 /// not.
-fn mark_partial_matches(text: &str, pieces: &mut [Piece]) {
+fn mark_partial_matches(pieces: &mut [Piece]) {
     let values = pieces.iter().filter(|piece| piece.effect == WordEffect::Request);
-    let values: BTreeSet<_> = values.map(|piece| &text[piece.span.clone()]).collect();
+    let values: BTreeSet<_> = values.map(|piece| piece.text.clone()).collect();
     for piece in pieces.iter_mut().filter(|piece| piece.effect == WordEffect::Match) {
-        let pattern = &text[piece.span.clone()];
+        let pattern = &piece.text;
         if values.iter().any(|candidate| {
-            *candidate != pattern && (candidate.contains(pattern) || pattern.contains(candidate))
+            candidate != pattern && (candidate.contains(pattern) || pattern.contains(candidate))
         }) {
             piece.effect = WordEffect::Result;
         }

@@ -2,6 +2,7 @@
 
 use super::vocabulary::{KeywordGroup, NGINX};
 use super::word::{Position, Word, WordEffect, effect_of_path_regex, position_in_header};
+use std::ops::Range;
 use vaultquake_input::client_path::{Directive, is_in};
 
 /// The longest key of a `map` that fits the usual `map_hash_bucket_size`.
@@ -32,9 +33,15 @@ pub fn words(text: &str) -> Option<Vec<Word>> {
 fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
     if block.name().ends_with("_lua_block") {
         let spans = block.descendants().into_iter().flat_map(|inner| inner.word_spans.clone());
-        let position = Position::Text;
+        let position = Position::Value;
         let effect = WordEffect::Request;
-        return found.extend(spans.map(|span| Word { span, position, effect, value_of: None }));
+        return found.extend(spans.map(|span| Word {
+            span,
+            position,
+            effect,
+            expands: false,
+            value_of: None,
+        }));
     }
     let is_table = is_in("map geo split_clients types charset_map", block.name());
     for directive in block.inside() {
@@ -58,10 +65,33 @@ fn add_words(text: &str, block: &Directive, found: &mut Vec<Word>) {
                 _ => None,
             };
             let value_of = variable.map(|name| name.trim_start_matches('$').to_owned());
-            found.push(Word { span, position, effect, value_of });
+            let expands = position != Position::Pattern && !(is_table && before.is_empty());
+            found.push(Word {
+                span: without_syntax(text, directive, index, span),
+                position,
+                effect,
+                expands,
+                value_of,
+            });
         }
         add_words(text, directive, found);
     }
+}
+
+/// The parentheses around the condition of an `if` are no part of its first and last word, and the name in
+/// `env NAME=value` is no part of the value.
+fn without_syntax(text: &str, directive: &Directive, index: usize, span: Range<usize>) -> Range<usize> {
+    let written = &text[span.clone()];
+    if directive.name() == "env"
+        && let Some((name, _)) = written.split_once('=')
+        && name.chars().all(|letter| letter.is_ascii_uppercase() || letter == '_')
+    {
+        return span.start + name.len() + 1..span.end;
+    }
+    let is_condition = directive.name() == "if";
+    let opens = is_condition && index == 1 && written.starts_with('(');
+    let closes = is_condition && index + 1 == directive.words.len() && written.ends_with(')');
+    span.start + usize::from(opens)..span.end - usize::from(closes)
 }
 
 /// Such as `/apps` inside `/app`. nginx demands that one begins with the other, and their stand-ins do not.
@@ -88,9 +118,10 @@ fn classify(before: &[&str], word: &str) -> (Position, WordEffect) {
         ("access_log", [_]) => (Name, Display),
         _ if is_setting => (Setting, Result),
         ("set_header", [header]) => (position_in_header(header), Request),
+        ("set" | "param", [_]) | ("env", []) => (Value, Request),
         ("add_header", [header]) => (position_in_header(header), Display),
         ("if", [.., variable, operator]) => compared_with(variable, word, operator.contains('~')),
-        ("location", ["~" | "~*"]) | ("rewrite", []) => (Text, effect_of_path_regex(word)),
+        ("location", ["~" | "~*"]) | ("rewrite", []) => (Pattern, effect_of_path_regex(word)),
         ("location", _) => compared_with("$uri", word, word.starts_with('~')),
         _ if is_in(DISPLAYING, name) => (Text, Display),
         _ => (Text, Request),
@@ -102,22 +133,32 @@ fn classify_in_table(text: &str, table: &Directive, before: &[&str], word: &str)
     match (table.name(), before) {
         ("types" | "charset_map", _) | (_, ["include"]) => (Position::Name, WordEffect::Result),
         ("map", []) => match compared_with(table.word(1), word, is_regex) {
-            (Position::Text, effect) if !is_regex => {
+            (position, effect) if position == Position::Text || position.is_value() => {
                 let may_not_fit = word.len() > MAP_KEY_BYTES_MAX && !text.contains("map_hash_bucket_size");
-                (Position::MapKey, if may_not_fit { WordEffect::Result } else { effect })
+                let position = if position == Position::Text { Position::MapKey } else { position };
+                (position, if may_not_fit { WordEffect::Result } else { effect })
             }
             other => other,
         },
         (_, []) => (Position::Setting, WordEffect::Result),
-        _ => (Position::Text, WordEffect::Request),
+        _ => (Position::Value, WordEffect::Request),
     }
 }
 
 fn compared_with(variable: &str, pattern: &str, is_regex: bool) -> (Position, WordEffect) {
     match variable.trim_start_matches(['(', '$']) {
-        "uri" | "request_uri" | "request" if is_regex => (Position::Text, effect_of_path_regex(pattern)),
+        "uri" | "request_uri" | "request" if is_regex => (Position::Pattern, effect_of_path_regex(pattern)),
+        "uri" | "request_uri" | "request" => (Position::Text, WordEffect::Match),
         name if is_in(HOST_VARIABLES, name) => (Position::Name, WordEffect::Match),
         name if is_in(NUMBER_VARIABLES, name) => (Position::Setting, WordEffect::Match),
-        name => (name.strip_prefix("http_").map_or(Position::Text, position_in_header), WordEffect::Match),
+        name => {
+            let position = name.strip_prefix("http_").map_or(Position::Value, position_in_header);
+            let is_keyword = is_in("default hostnames volatile include", pattern);
+            match position {
+                _ if is_regex && position.is_value() => (Position::Pattern, WordEffect::Match),
+                Position::Credential if is_keyword => (Position::Value, WordEffect::Match),
+                _ => (position, WordEffect::Match),
+            }
+        }
     }
 }

@@ -32,6 +32,10 @@ pub enum Alphabet {
 /// A part of a word that is not known to be public.
 pub struct Piece {
     pub span: Range<usize>,
+    /// What it says, without quotes and escapes.
+    pub text: String,
+    /// The quotes that follow its stand-in, if it begins and ends in different ones.
+    pub quotes: String,
     pub alphabet: Alphabet,
     pub effect: WordEffect,
 }
@@ -50,8 +54,8 @@ pub fn stand_ins(text: &str, pieces: &[Piece]) -> Vec<String> {
     });
     let first = taken.max().map_or(0, usize::from) + 1;
     let mut known = HashMap::new();
-    for Piece { span, effect, .. } in pieces {
-        let written = &text[span.clone()];
+    for Piece { text: written, effect, .. } in pieces {
+        let written = written.as_str();
         let number = first + known.len();
         let new = Spellings { number, all: Vec::new(), effect: *effect };
         let spellings = known.entry(written.to_lowercase()).or_insert(new);
@@ -61,15 +65,16 @@ pub fn stand_ins(text: &str, pieces: &[Piece]) -> Vec<String> {
         }
     }
     let stand_in = |piece: &Piece| {
-        let written = &text[piece.span.clone()];
+        let written = piece.text.as_str();
         let Spellings { number, all, effect } = &known[&written.to_lowercase()];
         let case: String =
             all[1..].iter().map(|candidate| if *candidate == written { 'X' } else { 'x' }).collect();
-        match (piece.alphabet, effect) {
+        let new = match (piece.alphabet, effect) {
             (Alphabet::Hex | Alphabet::Base64, _) => format!("{STAND_IN_BYTES}{number:08}"),
             (Alphabet::Plain, WordEffect::Display) => format!("{STAND_IN_TEXT}-{number:03}{case}"),
             (Alphabet::Plain, _) => format!("{STAND_IN_SECRET}-{number:03}{case}"),
-        }
+        };
+        new + &piece.quotes
     };
     pieces.iter().map(stand_in).collect()
 }

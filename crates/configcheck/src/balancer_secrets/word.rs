@@ -3,6 +3,9 @@
 use std::ops::Range;
 use vaultquake_input::client_path::is_in;
 
+/// A header with one of these words in its name carries a credential.
+const CREDENTIAL_WORDS: &str = "authorization token secret password key apikey";
+
 #[derive(Clone, Copy, PartialEq)]
 pub enum Program {
     Haproxy,
@@ -16,14 +19,31 @@ pub enum Position {
     Name,
     /// Numbers stay, beside all that stays of a text.
     Setting,
-    /// Only the vocabulary and the punctuation stay. This is the position of which nothing is known.
+    /// The position of which nothing is known. A path, a request or a call keeps its syntax, and any other
+    /// word is a value.
     Text,
+    /// A regular expression keeps its operators.
+    Pattern,
+    /// A text that the user chooses freely. It stays only if all of it is known to be public.
+    Value,
     /// A text that must fit into a bucket of nginx's hash tables.
     MapKey,
     /// Not even a keyword stays, because people choose passwords such as `admin`.
-    Password,
+    Credential,
+    /// Two credentials with a colon between them.
+    Login,
     /// Nothing stays, and the stand-in must be hexadecimal too.
     Hex,
+}
+
+impl Position {
+    pub fn is_credential(self) -> bool {
+        matches!(self, Self::Credential | Self::Login)
+    }
+
+    pub fn is_value(self) -> bool {
+        self == Self::Value || self.is_credential()
+    }
 }
 
 /// What a stand-in in a word can change.
@@ -44,6 +64,8 @@ pub struct Word {
     pub span: Range<usize>,
     pub position: Position,
     pub effect: WordEffect,
+    /// Whether nginx expands variables in it, or HAProxy the items of a log format.
+    pub expands: bool,
     /// The variable whose value it is.
     pub value_of: Option<String>,
 }
@@ -58,8 +80,10 @@ pub fn position_in_header(name: &str) -> Position {
         Position::Name
     } else if is_in("content-length x-forwarded-port x-vault-wrap-ttl strict-transport-security", &name) {
         Position::Setting
+    } else if name.split('-').any(|part| is_in(CREDENTIAL_WORDS, part)) {
+        Position::Credential
     } else {
-        Position::Text
+        Position::Value
     }
 }
 

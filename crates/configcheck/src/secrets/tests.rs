@@ -112,6 +112,23 @@ proptest! {
     }
 
     #[test]
+    fn no_part_of_a_password_stays(password in r"([a-zA-Z0-9]{1,3}[ -/:-@\[-`{-~é]{1,3}){4,6}") {
+        let in_dsn = password.replace('\\', r"\\").replace('\'', r"\'");
+        for (name, value, password) in [
+            ("token", "§", &password),
+            ("connection_url", "postgres://vault:§@db:5432/vault?sslmode=require", &password),
+            ("connection_url", "postgres://db:5432/vault?password=§&sslmode=require", &password),
+            ("connection_url", "host=db password='§' user=vault", &in_dsn),
+            ("address", "vault:§@tcp(db:3306)/vault", &password),
+        ] {
+            let text = json!({ name: value.replace('§', password) }).to_string();
+            let expected = json!({ name: value.replace("'§'", "§").replace('§', STAND_IN_SECRET) });
+            // The stand-in of a password that breaks its URL ends in a slash.
+            prop_assert_eq!(cleaned(&text).text.replace("/@", "@"), expected.to_string(), "{}", text);
+        }
+    }
+
+    #[test]
     fn no_value_causes_a_panic(value in "([a:/@?=&;' é\\\\]|://|key|http){0,16}") {
         cleaned(&format!("uri = {}", json!(value)));
     }

@@ -126,7 +126,7 @@ fn parameter_length(text: &str, is_in_url: bool) -> usize {
     let mut characters = text.char_indices().skip(quote.is_some().into());
     while let Some((at, character)) = characters.next() {
         match character {
-            '&' if is_in_url => return at,
+            '&' if is_in_url && begins_with_parameter(&text[at + 1..]) => return at,
             _ if is_in_url => {}
             '\\' => _ = characters.next(),
             _ if quote == Some(character) => return at + 1,
@@ -137,13 +137,20 @@ fn parameter_length(text: &str, is_in_url: bool) -> usize {
     text.len()
 }
 
+/// Any other text after a `?` or a `&` may be the rest of a password.
+fn begins_with_parameter(text: &str) -> bool {
+    let is_of_name = |letter: char| letter.is_ascii_alphabetic() || "_-".contains(letter);
+    text.split_once('=').is_some_and(|(name, _)| name.len() > 3 && name.chars().all(is_of_name))
+}
+
 /// The length of the URL if it has no query. A `?` before an `@` can belong to the password.
 fn query_start(url: &str) -> usize {
     let authority = url.find("://").map_or(0, |scheme| scheme + 3);
     let begins_query = |at: &usize| {
         let path = url.get(authority..*at).and_then(|before| before.rsplit('@').next()?.split_once('/'));
         let port = path.map(|(host, _)| host.rsplit_once(':').map_or("0", |(_, port)| port));
-        !url[*at..].contains('@') || port.is_some_and(|port| port.parse::<u16>().is_ok())
+        !url[*at..].contains('@')
+            || port.is_some_and(|port| port.parse::<u16>().is_ok()) && begins_with_parameter(&url[at + 1..])
     };
     url.match_indices(['?', ';']).map(|(at, _)| at).find(begins_query).unwrap_or(url.len())
 }

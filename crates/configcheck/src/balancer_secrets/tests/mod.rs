@@ -1,6 +1,8 @@
 //! A copy has no secret, wherever it stood, and keeps what routes. In the two files beside this one, `§`
 //! stands for a secret, and `«…»` marks the positions of names, addresses and paths.
 
+mod passwords;
+
 use super::*;
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
@@ -45,8 +47,16 @@ fn only_the_secrets_of_a_realistic_file_change() {
 
 #[test]
 fn haproxy_keeps_its_mistakes_and_says_what_a_stand_in_can_change() {
-    let kept =
-        ["timeout conect 5sec", "option httpchk GET /v1/sys/helth?standbyok=ture", "use_backend valut"];
+    let kept = [
+        "timeout conect 5sec",
+        "option httpchk GET /v1/sys/helth?standbyok=ture&perfstandbyok",
+        "use_backend valut",
+        "http-request set-header Forwarded for=%[src];proto=https if !LOCALHOST",
+        "http-request set-header X-Vault-Token %[req.hdr(authorization),word(2,' ')]",
+        "http-request set-path %[path,regsub(^/vault/,/)]",
+        "acl a hdr_beg(authorization) -i Bearer",
+        r#"stats auth "$STATS_USER:${PASSWORD}""#,
+    ];
     check(HAPROXY, "listen v\r\n", &kept.map(|line| (line, line, false)));
     let cases = [
         ("stats auth admin:admin", "stats auth §:§", false),
@@ -57,6 +67,11 @@ fn haproxy_keeps_its_mistakes_and_says_what_a_stand_in_can_change() {
             false,
         ),
         ("acl a url,hmac(sha256,aHVudGVyMg==) -m bin c0ffee", "acl a url,hmac(sha256,§) -m bin §", false),
+        ("http-request set-header X-Vault-Token root", "http-request set-header X-Vault-Token §", false),
+        ("http-request set-header X-A a1!B2^c3&D4", "http-request set-header X-A §", false),
+        ("http-request set-header X-A a'b c'd\"e f\"", "http-request set-header X-A §\"\"", false),
+        ("http-request set-header X-A ab%Lp9cd", "http-request set-header X-A §", true),
+        (r#"setenv A "${B-hunter2}:$OTHER^hunter2""#, r#"setenv A "${B-§}:$OTHER^§""#, false),
         ("balance quickest", "balance §", true),
         ("http-check expect string hunter2", "http-check expect string §", true),
         ("acl a path_beg /hunter2 /v1/payments/", "acl a path_beg /§ /v1/§/", true),
@@ -69,6 +84,18 @@ fn haproxy_keeps_its_mistakes_and_says_what_a_stand_in_can_change() {
 fn nginx_keeps_its_mistakes_and_says_what_a_stand_in_can_change() {
     let cases = [
         ("proxy_pas http://valut$request_url;", "proxy_pas http://valut$request_url;", false),
+        ("proxy_set_header X-A ab$Lp9cd;", "proxy_set_header X-A §;", true),
+        (
+            "proxy_set_header Authorization 'Bearer $http_x_a';",
+            "proxy_set_header Authorization 'Bearer $http_x_a';",
+            false,
+        ),
+        (
+            "map $http_x_token $b { default $host:$1; root 1; }",
+            "map $http_x_token $b { default $host:$1; § 1; }",
+            false,
+        ),
+        ("if ($a = hunter2) {}", "if ($a = §) {}", false),
         ("server_name a\nset $b hunter2;", "server_name a\nset $b §;", false),
         ("map $a $b { /hunter2/hunter3/hunter4 1; }", "map $a $b { § 1; }", false),
         ("content_by_lua_block { root hunter2; }", "content_by_lua_block { root §; }", false),
