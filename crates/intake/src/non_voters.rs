@@ -1,17 +1,17 @@
 //! The servers that join Raft without a vote, by their files, a statement or the cluster's record.
 
 use crate::{Deployment, Fact, ServerHost, SourceLocation, UnreadFile};
+use vaultquake_configcheck::asks_for_no_vote;
 use vaultquake_input::Hcl;
 use vaultquake_model::counted;
 
 pub(crate) const OPTION: &str = "retry_join_as_non_voter";
-const VARIABLE: &str = "RAFT_RETRY_JOIN_AS_NON_VOTER";
 
 impl ServerHost {
     /// Where its files or its variables ask for no vote.
     pub fn non_voter_location(&self) -> Option<SourceLocation> {
         let first_line = || self.configuration.first().map(|source| source.location(1));
-        if self.process.variable(VARIABLE).is_some_and(|value| matches!(&**value, "true" | "1")) {
+        if asks_for_no_vote(&self.process.environment) {
             return self.process.location.clone().or_else(first_line);
         }
         self.configuration.iter().find_map(|source| {

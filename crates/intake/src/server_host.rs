@@ -2,7 +2,7 @@
 
 use crate::{Source, SourceLocation};
 use std::collections::BTreeMap;
-use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_configcheck::{NON_VOTER_VARIABLE, STAND_IN_SECRET};
 use vaultquake_input::UNKNOWN;
 use vaultquake_model::{FileDifference, Supervisor};
 
@@ -101,6 +101,13 @@ impl ServerProcess {
         let taken = match name {
             _ if !PREFIXES.split(' ').any(|prefix| name.starts_with(prefix)) => return,
             _ if ends_with("_TOKEN CURRENT_KEY PREVIOUS_KEY") => STAND_IN_SECRET,
+            // Any text turns this switch on, and one that is not known may be empty.
+            _ if ends_with(NON_VOTER_VARIABLE) && (value.contains(['$', '{']) || value.contains(UNKNOWN)) => {
+                let done =
+                    format!("The servers did not get {name}, because your files do not show its value.");
+                return self.note(FileDifference::decisive(done, "whether they vote"));
+            }
+            _ if ends_with(NON_VOTER_VARIABLE) && !is_switch => "true",
             _ if ends_with("CONNECTION_URL") => UNKNOWN,
             _ if !ends_with(SETTINGS) && !is_switch => return self.note(withheld),
             _ if value.contains(['@', '?']) || value.contains("$(") => UNKNOWN,

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use vaultquake_configcheck::{Address, EditedFile};
+use vaultquake_configcheck::{Address, EditedFile, asks_for_no_vote};
 use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::error::{Context, Result};
 
@@ -14,9 +14,6 @@ pub struct NodeConfig {
     /// One for each file.
     pub parsed: Vec<Hcl>,
 }
-
-/// Without `VAULT_` or `BAO_`. It makes `retry_join` ask for no vote.
-pub const NON_VOTER_VARIABLE: &str = "RAFT_RETRY_JOIN_AS_NON_VOTER";
 
 pub struct Stanza<'c> {
     pub kind: String,
@@ -111,7 +108,7 @@ impl NodeConfig {
     }
 
     pub fn joins_without_vote(&self) -> bool {
-        self.variable(NON_VOTER_VARIABLE).is_some_and(|value| !matches!(&*value, "" | "false" | "0"))
+        asks_for_no_vote(&self.environment)
             || self.raft().is_some_and(|raft| raft.body.is_on("retry_join_as_non_voter"))
     }
 
