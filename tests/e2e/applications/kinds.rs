@@ -45,7 +45,10 @@ pub fn logins() -> Result<(), Failed> {
     let directory = place("logins");
     let own = RunCa::create(&directory.join("own"))?.identity(&["host".into()])?;
     fs::write(directory.join("host.pem"), own.certificate + &own.key)?;
-    fs::write(directory.join("sign.yaml"), "pki/sign/web: {}")?;
+    fs::write(
+        directory.join("sign.yaml"),
+        "pki/sign/web: {}\nssh/sign/web: {}\nsigning/sign/web: {}\nsigning/verify/web:",
+    )?;
     let in_pod = r#"cat /var/run/secrets/kubernetes.io/serviceaccount/token || cat "$VQ_JWT_FILE""#;
     let pod = format!(
         r#"cp "$REQUESTS_CA_BUNDLE" bundle.pem
@@ -57,7 +60,10 @@ pub fn logins() -> Result<(), Failed> {
         log_in auth/cert/login -X POST --cert host.pem && read_secret
         api auth/token/renew-self -X POST -o /dev/null; log_out; sleep 1; done"#;
     let signer = r#"openssl req -new -newkey rsa:2048 -nodes -keyout key.pem -subj /CN=web -out web.csr
-        approle && api pki/sign/web -o /dev/null -d "$(jq -Rs '{csr: .}' web.csr)"; sleep 600"#;
+        approle && api ssh/sign/web -o ssh.json -d '{"valid_principals": "deploy",
+          "public_key": "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAINdamAGCsQq31Uv+08lkBzoO4XLz2qYjJa8CGmj3B1Ea"}'
+        api signing/sign/web -o transit.json -d '{"input": "aGk="}'
+        api pki/sign/web -o /dev/null -d "$(jq -Rs '{csr: .}' web.csr)"; sleep 600"#;
     write_scripts(&directory, &[("pod", &pod), ("stale", stale), ("host", host), ("signer", signer)])?;
     let scenario = r#"
 lease_ttl: 6s
@@ -90,6 +96,8 @@ expect: [app-recovers]
     );
     let secret = fs::read_to_string(directory.join("secret.json"))?;
     assert!(secret.contains(r#""pin":"0123""#) && secret.contains(r#""country":"NO""#), "{secret}");
+    assert!(fs::read_to_string(directory.join("ssh.json"))?.contains("signed_key"));
+    assert!(fs::read_to_string(directory.join("transit.json"))?.contains("signature"));
     assert!(fs::read_to_string(directory.join("bundle.pem"))?.contains(&own.ca));
     let log = fs::read_to_string(run.folder.private().join("clients/pod/log"))?;
     assert!(!log.contains("No such file"), "the token is not where a pod has it: {log}");

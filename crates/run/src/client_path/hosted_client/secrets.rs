@@ -9,7 +9,7 @@ use std::time::Duration;
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::bootstrap::add_database_role;
 use vaultquake_configcheck::agent::SecretRequest;
-use vaultquake_input::client_path::parse_secrets;
+use vaultquake_input::client_path::{ApplicationSecrets, parse_secrets};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Application, ClientSetup, FileDifference, RealTtls, RunningClient, Span, bail};
 
@@ -40,9 +40,15 @@ impl Target {
             ("/cert/ca", "pki"),
             ("/encrypt/", "transit"),
             ("/decrypt/", "transit"),
+            ("/verify/", "transit"),
             ("/creds/", "dynamic"),
         ];
         let marked = marks.into_iter().find_map(|(mark, engine)| Some((path.split_once(mark)?.0, engine)));
+        let marked = marked.map(|(mount, engine)| match engine {
+            "pki" if mount.contains("ssh") => (mount, "ssh"),
+            "pki" if mount.contains("transit") => (mount, "transit"),
+            _ => (mount, engine),
+        });
         let has_versions = request.fields.iter().any(|chain| chain.split('.').next() == Some("data"));
         let plain =
             (path.split('/').next().unwrap_or_default(), if has_versions { "kv-v2" } else { "kv-v1" });
@@ -106,11 +112,37 @@ impl Target {
         Ok(operator.post(&format!("{folder}{role}"), options).await.map(drop)?)
     }
 
-    /// The key is the last part of the path.
+    /// The name of the key or the role, which follows the operation. A hash algorithm may follow the name.
+    fn name(&self) -> &str {
+        let mut parts = self.path[self.mount.len()..].split('/');
+        parts.clone().nth(2).or(parts.next_back()).unwrap_or_default()
+    }
+
+    async fn create_ssh_role(&self, operator: &Client) -> Result<()> {
+        let mount = &self.mount;
+        if operator.get("sys/mounts").await?.body["data"][format!("{mount}/")].is_null() {
+            operator.post(&format!("sys/mounts/{mount}"), json!({ "type": "ssh" })).await?;
+            let authority = json!({ "generate_signing_key": true, "key_type": "ed25519" });
+            operator.post(&format!("{mount}/config/ca"), authority).await?;
+        }
+        let role = json!({
+            "key_type": "ca",
+            "allow_user_certificates": true,
+            "allow_host_certificates": true,
+            "allow_user_key_ids": true,
+            "allow_empty_principals": true,
+            "allowed_users": "*",
+            "allowed_domains": "*",
+            "allowed_extensions": "*",
+        });
+        Ok(operator.post(&format!("{mount}/roles/{}", self.name()), role).await.map(drop)?)
+    }
+
     async fn create_key(&self, operator: &Client) -> Result<()> {
         self.enable(operator).await?;
-        let name = self.path.rsplit('/').next().unwrap_or_default();
-        let key_type = if self.path.contains("/sign/") { "ecdsa-p256" } else { "aes256-gcm96" };
+        let name = self.name();
+        let signs = self.path.contains("/sign/") || self.path.contains("/verify/");
+        let key_type = if signs { "ecdsa-p256" } else { "aes256-gcm96" };
         operator.post(&format!("{}/keys/{name}", self.mount), json!({ "type": key_type })).await?;
         Ok(())
     }
@@ -189,6 +221,30 @@ pub async fn limit_leases(setting: &ClientEnvironment<'_>) -> Result<()> {
     Ok(())
 }
 
+fn target_of(path: &str, mounts: &BTreeMap<String, String>) -> Target {
+    let request = SecretRequest {
+        function: "secret".into(),
+        path: path.into(),
+        arguments: Vec::new(),
+        fields: Vec::new(),
+    };
+    Target::new(&request, mounts)
+}
+
+/// PKI, SSH and transit all have `MOUNT/sign/NAME`. Returns the mount of such a path and its engine, if the
+/// file has another path there that only one of them has.
+fn signing_mount(path: &str, secrets: &ApplicationSecrets) -> Option<(String, String)> {
+    let (mount, _) = path.split_once("/sign/")?;
+    let mut others = secrets.keys().filter_map(|other| other.strip_prefix(mount)?.strip_prefix('/'));
+    let engine = others.find_map(|other| match other.split('/').next()? {
+        "verify" if other.contains('/') => Some("transit"),
+        "encrypt" | "decrypt" | "hmac" => Some("transit"),
+        "public_key" => Some("ssh"),
+        _ => None,
+    })?;
+    Some((mount.to_owned(), engine.to_owned()))
+}
+
 /// Creates what an application's file lists, and returns the rules of its policy.
 pub async fn provide_secrets(
     application: &Application,
@@ -204,7 +260,7 @@ pub async fn provide_secrets(
     rules += &allow(&format!("{}{data}/application", setting.keys.mount()));
     let engine = if setting.keys.keeps_versions() { "kv-v2" } else { "kv-v1" };
     let mounts = [(setting.keys.mount(), engine), ("transit", "transit")];
-    let mounts = BTreeMap::from(mounts.map(|(mount, engine)| (mount.to_owned(), engine.to_owned())));
+    let mut mounts = BTreeMap::from(mounts.map(|(mount, engine)| (mount.to_owned(), engine.to_owned())));
     let secrets = application
         .secrets
         .as_ref()
@@ -212,8 +268,10 @@ pub async fn provide_secrets(
         .transpose()
         .map_err(|error| error.reason)?
         .unwrap_or_default();
-    for path in secrets.keys().filter(|path| secrets[*path].is_some() && path.contains("/sign/")) {
-        if secrets.get(&path.replace("/sign/", "/issue/")).is_some_and(Option::is_some) {
+    mounts.extend(secrets.keys().filter_map(|path| signing_mount(path, &secrets)));
+    let is_created = |path: &str| secrets.get(path).is_some_and(Option::is_some);
+    for path in secrets.keys().filter(|path| is_created(path) && path.contains("/sign/")) {
+        if is_created(&path.replace("/sign/", "/issue/")) && target_of(path, &mounts).engine == "pki" {
             bail!(
                 "the role of {path} can sign any key or issue one, but not both; remove one of its two paths"
             );
@@ -221,9 +279,7 @@ pub async fn provide_secrets(
     }
     for (path, fields) in secrets {
         rules += &allow(&path);
-        let request =
-            SecretRequest { function: "secret".into(), path, arguments: Vec::new(), fields: Vec::new() };
-        let target = Target::new(&request, &mounts);
+        let target = target_of(&path, &mounts);
         rules += &target.rules();
         match (fields, &*target.engine) {
             (None, _) => {}
@@ -236,6 +292,7 @@ pub async fn provide_secrets(
                     )
                     .await?
             }
+            (_, "ssh") => target.create_ssh_role(operator).await?,
             (_, "transit") => target.create_key(operator).await?,
             _ if target.create_role(operator, setting).await? => {}
             (_, "dynamic") => bail!(
@@ -326,6 +383,21 @@ mod tests {
         assert_eq!(Target::new(&request, &BTreeMap::new()).path, "a/data/b/c");
         let shown = Target::new(&request, &[("a/b".into(), "kv-v1".into())].into());
         assert_eq!([shown.path, shown.engine], ["a/b/c", "kv-v1"]);
+    }
+
+    #[test]
+    fn a_path_that_signs_gets_the_engine_that_its_mount_or_its_neighbours_show() {
+        for (path, other, expected) in [
+            ("pki/sign/web", "pki/cert/ca", ["pki", "web"]),
+            ("ssh-client-signer/sign/shop", "a/b", ["ssh", "shop"]),
+            ("hosts/sign/shop", "hosts/public_key", ["ssh", "shop"]),
+            ("team/transit/sign/releases/sha2-512", "a/b", ["transit", "releases"]),
+            ("signing/sign/releases", "signing/verify/releases", ["transit", "releases"]),
+        ] {
+            let secrets = parse_secrets(&format!("{path}: {{}}\n{other}:")).unwrap();
+            let target = target_of(path, &signing_mount(path, &secrets).into_iter().collect());
+            assert_eq!([&*target.engine, target.name()], expected);
+        }
     }
 
     #[test]
