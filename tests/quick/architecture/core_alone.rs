@@ -22,7 +22,7 @@ const CORE: [&str; 13] = [
 ];
 
 /// Libraries that take long to build, and that only the tools need.
-const OF_TOOLS: [&str; 7] = ["bollard", "hcl-rs", "k8s-openapi", "kube", "minijinja", "redis", "ssh-key"];
+const OF_TOOLS: [&str; 7] = ["bollard", "hcl-edit", "k8s-openapi", "kube", "minijinja", "redis", "ssh-key"];
 
 /// The distinct lines of `cargo tree`.
 fn tree(arguments: &[&str]) -> BTreeSet<String> {

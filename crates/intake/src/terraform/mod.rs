@@ -2,7 +2,7 @@
 //!
 //! * **What no file decides stays unknown,** and still names the resources from which it comes.
 //! * **A value that may be wrong carries the reason,** as does everything that is computed from it.
-//! * **Nothing is run or fetched.** `hcl-rs` parses; its own evaluator has neither unknown values nor places.
+//! * **Nothing is run or fetched.** `hcl-edit` parses, and this module evaluates.
 
 mod expression;
 mod functions;

@@ -10,10 +10,11 @@ use crate::shell::{Certainty, Shell, Text, UNKNOWN};
 use crate::tree::has_extension;
 use crate::yaml_tree::{Node, Value};
 use crate::{Fact, FileRole, Source, SourceLocation, TakenFile, Tree, terraform};
-use hcl::eval::{Context, Evaluate};
-use hcl::{Expression, Template, template::Element};
 use hcl_edit::Span as _;
+use hcl_edit::expr::{Expression, ObjectKey, TraversalOperator};
 use hcl_edit::structure::{Body, Structure};
+use hcl_edit::template::{Element, Template};
+use serde_json::Value as Json;
 use std::path::Path;
 
 const FOLDERS: [(&str, &str); 3] =
@@ -43,11 +44,7 @@ pub fn stacks(tree: &Tree) -> Vec<Stack> {
 
 fn job(source: &Source, tree: &Tree) -> Option<Node> {
     let body = terraform::File::parse(source).ok()?.body;
-    let mut context = Context::new();
-    FOLDERS.into_iter().for_each(|(name, path)| context.declare_var(name, path));
-    let evaluated = |expression: &hcl_edit::expr::Expression, context: &Context| {
-        value(&expression.clone().into(), context)
-    };
+    let mut context = Json::from_iter(FOLDERS);
     // A file of variables may replace a default.
     let is_set_elsewhere = |name: &str| {
         let mut files =
@@ -56,46 +53,63 @@ fn job(source: &Source, tree: &Tree) -> Option<Node> {
     };
     let defaults = body.get_blocks("variable").filter_map(|block| {
         let name = block.labels.first().map(|label| label.as_str()).filter(|name| !is_set_elsewhere(name))?;
-        Some((name, evaluated(&block.body.get_attribute("default")?.value, &context)))
+        Some((name, value(&block.body.get_attribute("default")?.value, &context)))
     });
-    context.declare_var("var", hcl::Value::from_iter(defaults));
+    context["var"] = Json::from_iter(defaults);
     let locals = body.get_blocks("locals").flat_map(|block| block.body.attributes());
-    context.declare_var(
-        "local",
-        hcl::Value::from_iter(locals.map(|local| (local.key.as_str(), evaluated(&local.value, &context)))),
-    );
+    context["local"] =
+        Json::from_iter(locals.map(|local| (local.key.as_str(), value(&local.value, &context))));
     node(&body, source.location(1), source, &context, tree).get("job").cloned()
 }
 
-/// What only Nomad can evaluate becomes a gap.
-fn value(expression: &Expression, context: &Context) -> hcl::Value {
-    let part = |element: &Element| match element {
-        Element::Literal(text) => text.clone(),
-        Element::Interpolation(inner) => match value(&inner.expr, context) {
-            hcl::Value::String(text) => text,
-            other => other.to_string(),
-        },
-        Element::Directive(_) => UNKNOWN.into(),
+/// `context` has the variables by their names. What only Nomad can evaluate becomes a gap.
+fn value(expression: &Expression, context: &Json) -> Json {
+    let text = |expression: &Expression| match value(expression, context) {
+        Json::String(text) => text,
+        other => other.to_string(),
     };
-    match expression {
-        Expression::Array(items) => items.iter().map(|item| value(item, context)).collect(),
+    let rendered = |template: &Template| {
+        let part = |element: &Element| match element {
+            Element::Literal(literal) => literal.to_string(),
+            Element::Interpolation(inner) => text(&inner.expr),
+            Element::Directive(_) => UNKNOWN.into(),
+        };
+        Json::String(template.iter().map(part).collect())
+    };
+    let known = match expression {
+        Expression::Null(_) => Some(Json::Null),
+        Expression::Bool(flag) => Some((**flag).into()),
+        Expression::Number(number) => number.value().to_string().parse().ok(),
+        Expression::String(text) => Some(text.as_str().into()),
+        Expression::StringTemplate(template) => Some(rendered(template)),
+        Expression::HeredocTemplate(heredoc) => Some(rendered(&heredoc.template)),
+        Expression::Array(items) => Some(items.iter().map(|item| value(item, context)).collect()),
         Expression::Object(entries) => {
-            entries.iter().map(|(key, item)| (key.to_string(), value(item, context))).collect()
+            let name = |key: &ObjectKey| match key {
+                ObjectKey::Ident(name) => name.to_string(),
+                ObjectKey::Expression(key) => text(key),
+            };
+            Some(entries.iter().map(|(key, item)| (name(key), value(item.expr(), context))).collect())
         }
-        Expression::TemplateExpr(text) => Template::from_expr(text)
-            .map_or(UNKNOWN.to_owned(), |template| template.elements().iter().map(part).collect())
-            .into(),
-        Expression::Conditional(_)
-        | Expression::Operation(_)
-        | Expression::ForExpr(_)
-        | Expression::Parenthesis(_)
-        | Expression::FuncCall(_) => UNKNOWN.into(),
-        plain => plain.evaluate(context).unwrap_or_else(|_| UNKNOWN.into()),
-    }
+        Expression::Variable(name) => context.get(name.as_str()).cloned(),
+        Expression::Traversal(path) => {
+            path.operators.iter().try_fold(value(&path.expr, context), |outer, step| {
+                let key = match step.value() {
+                    TraversalOperator::GetAttr(name) => name.to_string(),
+                    TraversalOperator::Index(index) => text(index),
+                    TraversalOperator::LegacyIndex(index) => index.to_string(),
+                    _ => return None,
+                };
+                outer.get(&key).or_else(|| outer.get(key.parse::<usize>().ok()?)).cloned()
+            })
+        }
+        _ => None,
+    };
+    known.unwrap_or_else(|| UNKNOWN.into())
 }
 
 /// A block is an entry under its type, which may be repeated.
-fn node(body: &Body, location: SourceLocation, source: &Source, context: &Context, tree: &Tree) -> Node {
+fn node(body: &Body, location: SourceLocation, source: &Source, context: &Json, tree: &Tree) -> Node {
     let entry = |structure: &Structure| {
         let before =
             structure.span().and_then(|span| source.text.trim_start_matches('\u{feff}').get(..span.start));
@@ -108,8 +122,7 @@ fn node(body: &Body, location: SourceLocation, source: &Source, context: &Contex
                 let call = attribute.value.as_func_call().filter(|call| call.name.name.as_str() == "file");
                 let file =
                     call.and_then(|call| tree.get(&folder(&source.file).join(call.args.get(0)?.as_str()?)));
-                let json =
-                    serde_json::to_value(value(&attribute.value.clone().into(), context)).unwrap_or_default();
+                let json = value(&attribute.value, context);
                 let value = file.map_or_else(
                     || Node::from_json(&json, &location).value,
                     |file| Value::Text(file.clone()),
