@@ -13,9 +13,13 @@ const SKIPPED: &str =
 /// Each file once, by name within a folder. A link to a folder is followed unless its files are listed
 /// anyway, or it leads upwards.
 pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
+    walk_at_most(paths, FILES_MAX)
+}
+
+/// Folders do not count towards the limit.
+pub fn walk_at_most(paths: &[PathBuf], files_max: usize) -> Result<Vec<PathBuf>, InputError> {
     let mut files = Vec::new();
     let mut seen = HashSet::new();
-    let mut visited = 0;
     let mut folders: Vec<_> = paths.iter().filter_map(|path| path.canonicalize().ok()).collect();
     let mut leads_elsewhere = |link: &Path| {
         let is_new = |target: &PathBuf| {
@@ -34,12 +38,6 @@ pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
         }
         let mut pending = vec![named.clone()];
         while let Some(path) = pending.pop() {
-            visited += 1;
-            if visited > FILES_MAX {
-                let reason =
-                    format!("there are more than {FILES_MAX} files; name only the folders of the deployment");
-                return Err(InputError::new(named, reason));
-            }
             if path.is_file() {
                 if seen.insert(std::path::absolute(&path).unwrap_or_else(|_| path.clone())) {
                     files.push(path.strip_prefix(".").map_or_else(|_| path.clone(), Path::to_owned));
@@ -50,6 +48,11 @@ pub fn walk(paths: &[PathBuf]) -> Result<Vec<PathBuf>, InputError> {
             } else if path.is_dir() && !is_skipped(&path) && (!path.is_symlink() || leads_elsewhere(&path)) {
                 // A folder that cannot be listed is then reported like a file that cannot be read.
                 entries(&path).map_or_else(|_| files.push(path), |entries| pending.extend(entries));
+            }
+            if files.len() > files_max {
+                let reason =
+                    format!("there are more than {files_max} files; name only the folders of the deployment");
+                return Err(InputError::new(named, reason));
             }
         }
     }
