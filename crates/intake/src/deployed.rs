@@ -46,6 +46,8 @@ pub struct Deployed {
     /// The files that were understood, and say nothing about this cluster, such as the template of a storage
     /// that is not chosen. No other reader gets them either.
     pub understood: Vec<PathBuf>,
+    /// The further files that its tool parses for the servers, such as the tasks of their roles.
+    pub parsed: Vec<PathBuf>,
     /// What could not be followed, each with the command whose output would show it.
     pub unread: Vec<UnreadFile>,
     /// Sentences about details that change no fact.
@@ -74,6 +76,7 @@ impl Deployed {
             findings: Vec::new(),
             files: Vec::new(),
             understood: Vec::new(),
+            parsed: Vec::new(),
             unread: Vec::new(),
             assumptions: Vec::new(),
         }
@@ -84,6 +87,13 @@ impl Deployed {
         let listed =
             self.files.iter().map(|file| &file.path).chain(self.unread.iter().map(|file| &file.path));
         self.sources().map(|source| &source.file).chain(listed).chain(&self.understood)
+    }
+
+    /// The files without which it would be another deployment, or none.
+    pub fn parts(&self) -> impl Iterator<Item = &PathBuf> {
+        let listed =
+            self.files.iter().map(|file| &file.path).chain(self.unread.iter().map(|file| &file.path));
+        self.texts().map(|text| &text.source.file).chain(listed).chain(&self.parsed)
     }
 
     pub fn take(&mut self, path: &Path, taken_for: FileRole) {

@@ -71,6 +71,16 @@ pub(crate) fn documents(source: &Source) -> Result<Vec<Node>, SourceLocation> {
     Ok(documents)
 }
 
+/// The line at which a text stops being YAML, and the cause. That quotes at most one character.
+pub(crate) fn error(text: &str) -> Option<(usize, String)> {
+    let error = Parser::new_from_str(text).find_map(Result::err)?;
+    let line = error.marker().line();
+    let cause = error.info();
+    // For a tab, the parser marks the value before it.
+    let has_tab = |next: &str| cause.contains(" tab") && next.trim_start_matches(' ').starts_with('\t');
+    Some((line + text.lines().skip(line.saturating_sub(1)).position(has_tab).unwrap_or(0), cause))
+}
+
 struct Open {
     is_map: bool,
     anchor_id: usize,

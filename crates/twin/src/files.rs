@@ -99,6 +99,7 @@ pub fn command_for_sheet(paths: &[PathBuf], name: Option<&str>) -> String {
 /// The deployment of this name, and the files that were ignored. Without a name it is the only deployment
 /// that is no example.
 pub fn choose(survey: Survey, paths: &[PathBuf], name: Option<&str>) -> Result<(Deployment, Vec<PathBuf>)> {
+    survey.check_syntax(name)?;
     let mut all = survey.deployments;
     all.sort_by_key(|deployment| deployment.is_example);
     let Some(chosen) = position_of_choice(&all, name) else {

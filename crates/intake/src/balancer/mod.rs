@@ -43,6 +43,16 @@ pub(crate) fn recognise(source: &Source) -> Option<Result<Balancer>> {
     }))
 }
 
+/// `None` also if the text is no balancer's. nginx's parser knows the syntax of Lua and Perl, and ours does
+/// not.
+pub(crate) fn syntax_error(text: &str) -> Option<ConfigError> {
+    match program_of(text)? {
+        BalancerProgram::Haproxy => Sections::parse(text).err(),
+        BalancerProgram::Nginx if text.contains("_lua") || text.contains("perl") => None,
+        BalancerProgram::Nginx => Directive::parse(text).err(),
+    }
+}
+
 pub(crate) fn behaviour(balancer: &Balancer) -> Option<Behaviour> {
     let text = &balancer.source.text;
     match balancer.program {

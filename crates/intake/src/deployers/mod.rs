@@ -12,6 +12,7 @@ mod terraform;
 
 use crate::deployed::Deployed;
 use crate::tree::Tree;
+pub(crate) use releases::names_server;
 
 pub fn find(tree: &Tree) -> Vec<Deployed> {
     let mut found = terraform::find(tree, ansible::find(tree));

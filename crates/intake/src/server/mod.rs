@@ -14,4 +14,4 @@ pub(crate) use files::{NodeFiles, Stanza};
 pub(crate) use findings::findings;
 pub(crate) use node::Node;
 pub use peers::describe_nodes;
-pub(crate) use text::{ServerText, Shape, mentions_stanza, shape};
+pub(crate) use text::{ServerText, Shape, is_meant_for_a_server, mentions_stanza, shape};

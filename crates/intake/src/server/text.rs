@@ -87,6 +87,15 @@ fn shape_of_broken(text: &str) -> Option<Shape> {
     if is_whole { Some(Shape { has_storage: true, has_listener: true, ..Shape::default() }) } else { None }
 }
 
+/// Whether a text that may have an error is a server's configuration, or a part of one.
+pub fn is_meant_for_a_server(text: &str) -> bool {
+    let has_stanza = |line: &str| ["storage", "listener", "seal"].iter().any(|name| opens(line, name));
+    let is_foreign = |line: &str| {
+        line.split([' ', '{', '=']).next().is_some_and(|key| !key.is_empty() && is_in(FOREIGN_KEYS, key))
+    };
+    shape_of_broken(text).is_some() || text.lines().any(has_stanza) && !text.lines().any(is_foreign)
+}
+
 fn opens(line: &str, name: &str) -> bool {
     line.trim_start().strip_prefix(name).is_some_and(|rest| rest.trim_start().starts_with('"'))
 }

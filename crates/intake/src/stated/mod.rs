@@ -116,6 +116,12 @@ impl PromisesFile {
             || !self.twin.files.is_empty()
     }
 
+    /// Whether `reviewed` has the path of this file. A folder or a pattern also covers files that break
+    /// later.
+    pub(crate) fn names_as_reviewed(&self, path: &Path) -> bool {
+        self.reviewed.contains(&normalised(path))
+    }
+
     /// Whether the user says that this file changes no fact.
     pub(crate) fn has_reviewed(&self, path: &Path) -> bool {
         let path = normalised(path);
@@ -125,15 +131,21 @@ impl PromisesFile {
     }
 }
 
-/// Whether the file is meant as such a file, even if it has errors or misspelt keys.
+/// Whether a file that the user has named is meant as such a file, even if it has errors or misspelt keys.
 pub fn is_promises_file(path: &Path, text: &str) -> bool {
+    is_meant(path, text, true)
+}
+
+/// A file that merely lies in a folder may be that of another service or tool, so only its name or its `kind`
+/// makes it ours.
+pub(crate) fn is_meant(path: &Path, text: &str, is_typed: bool) -> bool {
     // A scenario may be called so too. It has a `name`.
     let is_of_other_kind = |line: &str| line.starts_with("name:") || line.starts_with("kind:");
     let has_key = |line: &str| line.split_once(':').is_some_and(|(key, _)| KEYS.contains(&key));
     let is_named =
         path.file_stem().is_some_and(|stem| stem.to_string_lossy().split('-').next() == Some("vaultquake"));
     let is_sheet = is_named && text.lines().any(has_key) || has_only_unknown_keys(path, text);
-    has_promises(text) || is_sheet && !text.lines().any(is_of_other_kind)
+    has_promises(text, is_named || is_typed) || is_sheet && !text.lines().any(is_of_other_kind)
 }
 
 /// A `vaultquake.yaml` is the sheet even if all its keys are wrong, unless it is a pipeline, a playbook or a
@@ -149,7 +161,8 @@ fn has_only_unknown_keys(path: &Path, text: &str) -> bool {
         && !text.lines().any(is_of_other_tool)
 }
 
-fn has_promises(text: &str) -> bool {
+/// `is_expected` tells whether its name or the user suggests that it is ours.
+fn has_promises(text: &str, is_expected: bool) -> bool {
     let text = text.trim_start_matches('\u{feff}');
     if !["slo", "rto", "rpo", "deployment"].iter().any(|word| text.contains(word)) {
         return false;
@@ -166,9 +179,12 @@ fn has_promises(text: &str) -> bool {
     let in_braces =
         if text.trim_start().starts_with('{') { Some(serde_saphyr::from_str(text).ok()) } else { None };
     let keys: Map<String, Value> = in_braces.flatten().unwrap_or_else(by_line);
-    keys.get("kind").is_some_and(|kind| kind == "deployment")
-        || ["slo", "rto", "rpo"].iter().any(|key| keys.contains_key(*key))
-            && keys.keys().all(|key| nearest(key, KEYS).is_some())
+    let foreign = keys.keys().filter(|key| nearest(key, KEYS).is_none()).count();
+    // The values of some charts have `kind: deployment` too, and may have a `server` or a `config`.
+    let has_target = ["slo", "rto", "rpo"].iter().any(|key| keys.contains_key(*key));
+    let has_kind = keys.get("kind").is_some_and(|kind| kind == "deployment");
+    has_kind && (is_expected || has_target || 3 * foreign < keys.len())
+        || is_expected && has_target && foreign == 0
 }
 
 /// # Errors

@@ -46,7 +46,7 @@ fn errors_have_the_line_and_a_way_out() {
         ("slo: 99.9\nnodes: 3\nnodes: 5", ":3: this key is set twice"),
         ("slo: [99.9\n", "not valid YAML"),
     ] {
-        assert!(has_promises(text), "{text}");
+        assert!(has_promises(text, true), "{text}");
         let message = read(text).unwrap_err().to_string();
         assert!(message.contains(part), "{message}");
     }
@@ -54,9 +54,19 @@ fn errors_have_the_line_and_a_way_out() {
 
 #[test]
 fn other_files_are_not_taken_for_one() {
-    assert!(has_promises("kind: deployment # ours\nanything: 1") && has_promises("{ \"slo\": 99.9 }"));
-    for text in ["kind: Deployment\nname: deployment", "slo: 99\nservice: shop", "nodes: 3 # slo", ""] {
-        assert!(!has_promises(text), "{text}");
+    for (text, when_typed, in_a_folder) in [
+        ("kind: deployment # ours\nslo: 99\nanything: 1", true, true),
+        ("kind: deployment\nnodes: 3", true, true),
+        ("kind: deployment\nimage: shop\nserver: {}", true, false),
+        ("{ \"slo\": 99.9 }", true, false),
+        ("rto: 4h\nrpo: 1h", true, false),
+        ("kind: Deployment\nname: deployment", false, false),
+        ("slo: 99\nservice: shop", false, false),
+        ("nodes: 3 # slo", false, false),
+        ("", false, false),
+    ] {
+        let found = [true, false].map(|is_typed| is_meant(Path::new("shop/promises.yaml"), text, is_typed));
+        assert_eq!(found, [when_typed, in_a_folder], "{text}");
     }
 }
 

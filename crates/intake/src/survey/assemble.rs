@@ -13,6 +13,7 @@ use crate::location::{PRODUCTION, Root};
 use crate::platform::literal_name;
 use crate::running::Record;
 use crate::server::{self, Node};
+use crate::stated::is_promises_file;
 use crate::{Code, FileRole, MentioningFile, UnreadFile, client_path, from_cluster, operations, release};
 use crate::{Deployment, Fact, Facts, Monitoring, PromisesFile, SHAMIR, ServerSetup, Tree, may_share_a_disk};
 use std::collections::{BTreeSet, HashSet};
@@ -83,6 +84,16 @@ fn with_facts(
     deployment.promises = stated.promises.clone();
     crate::stated::add_objectives(&mut deployment, files.iter().filter_map(|file| file.source()));
     deployment.twin = stated.twin.clone();
+    let unmarked = files
+        .iter()
+        .filter_map(|file| file.source())
+        .filter(|source| is_promises_file(&source.file, &source.text));
+    deployment.assumptions.extend(unmarked.map(|source| {
+        format!(
+            "{} is not about this cluster. To use its targets, rename it to vaultquake.yaml or name it in the command.",
+            source.file.display()
+        )
+    }));
 
     let trusts_loose = is_plain && uncertainty.is_none() && !files.iter().any(|file| file.is_foreign());
     let shown =

@@ -1,5 +1,7 @@
 //! Reads a file as far as it takes to tell snapshots, audit logs, keys and texts apart.
 
+use crate::address::names_the_server;
+use crate::server::is_meant_for_a_server;
 use crate::{Edit, Source};
 use flate2::read::GzDecoder;
 use std::fs::File;
@@ -69,6 +71,15 @@ pub fn read(path: &Path, is_named: bool, edits: &[Edit]) -> Content {
     };
     // Servers do not mind a comment in another encoding.
     let text = decode(&bytes).unwrap_or_else(|_| String::from_utf8_lossy(&bytes).into_owned());
+    if has_ending(path, "hcl tf yaml yml")
+        && let Some(index) = text.lines().position(|line| line.contains('\0'))
+        && (names_the_server(&text.replace('\0', "")) || is_meant_for_a_server(&text.replace('\0', "")))
+    {
+        return Content::Unreadable(format!(
+            "line {} has a NUL character; save the file as UTF-8 text",
+            index + 1
+        ));
+    }
     if text.contains(['\0', '\u{1}']) || crate::running::Record::is_one(&text) {
         return Content::Other;
     }

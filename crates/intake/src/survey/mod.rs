@@ -3,9 +3,12 @@
 //! `walk` lists the files, and `content` and `recognise` tell their kinds. The deployers follow their
 //! references. Among the files that are left, `nodes` finds the configuration of each server, and `clusters`
 //! groups the servers. `share` gives every other file to the deployments nearest to it, and `assemble`
-//! settles the facts of each.
+//! settles the facts of each. `broken` finds the files that they need and that cannot be parsed.
 
 mod assemble;
+mod broken;
+#[cfg(test)]
+mod broken_tests;
 mod clusters;
 mod companions;
 mod content;
@@ -29,6 +32,7 @@ mod scopes;
 mod servers;
 mod share;
 mod statements;
+mod syntax;
 #[cfg(test)]
 mod tests;
 mod walk;
@@ -39,6 +43,7 @@ use crate::running::{Record, api_location};
 use crate::tree::normalised;
 use crate::{Deployment, Edit, FileRole, Source, SourceLocation, Tree, deployers, operations};
 use assemble::Context;
+use broken::{BrokenFile, Found, Mended};
 use clusters::{Cluster, Failure, Site};
 use recognise::{DetectedKind, File};
 use scopes::Scopes;
@@ -52,6 +57,7 @@ use vaultquake_model::error::Error;
 const TEXT_BYTES_MAX: usize = 256 * 1024 * 1024;
 /// Each is compared with every other.
 const SERVERS_MAX: usize = 500;
+const ERRORS_SHOWN_MAX: usize = 10;
 const RUNNING: &str = "a running cluster";
 
 pub struct Survey {
@@ -59,6 +65,22 @@ pub struct Survey {
     pub deployments: Vec<Deployment>,
     /// Files that no deployment has a use for.
     pub ignored: Vec<PathBuf>,
+    broken: Vec<BrokenFile>,
+}
+
+impl Survey {
+    /// `name` is that of the deployment that the user has chosen.
+    ///
+    /// # Errors
+    /// A file that may belong to that deployment cannot be parsed.
+    pub fn check_syntax(&self, name: Option<&str>) -> Result<(), IntakeError> {
+        refuse(self.broken.iter().filter(|file| file.concerns(name)))
+    }
+}
+
+fn refuse<'b>(broken: impl Iterator<Item = &'b BrokenFile>) -> Result<(), IntakeError> {
+    let errors = broken.take(ERRORS_SHOWN_MAX).map(|file| file.error.clone());
+    errors.reduce(InputError::and).map_or(Ok(()), |errors| Err(IntakeError::BrokenFile(errors)))
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -68,6 +90,11 @@ pub enum IntakeError {
     Unusable(#[from] InputError),
     #[error("{0}")]
     BrokenConfiguration(Error),
+    #[error(
+        "{0}\nCorrect the file, because the deployment cannot be read without it. If the cluster does not use the \
+         file, list its path under `reviewed` in vaultquake.yaml."
+    )]
+    BrokenFile(InputError),
     #[error(
         "there is no server configuration, such as vault.hcl, and no deployment that can be read in {seen}"
     )]
@@ -120,7 +147,8 @@ pub fn describe(path: &Path, text: &str) -> Option<vaultquake_model::error::Resu
 /// Whether a `vaultquake.yaml` among the files names further ones. It is much quicker than a survey.
 pub fn names_files(paths: &[PathBuf]) -> bool {
     let is_sheet = |path: &Path| {
-        vaultquake_input::read_text(path).is_ok_and(|text| crate::stated::is_promises_file(path, &text))
+        vaultquake_input::read_text(path)
+            .is_ok_and(|text| crate::stated::is_meant(path, &text, is_named(paths, path)))
     };
     let walked = walk::walk(paths).unwrap_or_default();
     let mut sheets =
@@ -161,47 +189,72 @@ fn survey_as(
     upgraded_to: Option<&Release>,
 ) -> Result<Survey, IntakeError> {
     let walked = walk::walk(paths)?;
-    let root = Root::of(&walked);
-    // An earlier survey has read other files.
-    crate::budget::Budget::take_exceeded();
-    let (mut files, tree) = read(&walked, paths, &root, edits)?;
-    let scopes = Scopes::of(&files);
-    let deployed = deployers::find(&tree);
-    let stated = files.iter().filter_map(File::promises).flat_map(|file| &file.configuration_files);
-    let claimed: BTreeSet<_> =
-        deployed.iter().flat_map(Deployed::paths).chain(stated).map(|path| normalised(path)).collect();
-    files.retain(|file| !claimed.contains(&normalised(&file.path)));
-
-    let context = Context { root: &root, scopes: &scopes, tree: &tree, record, upgraded_to };
-    let (clusters, failures) = all_clusters(deployed, &files, context)?;
-    let mut deployments = assemble_all(clusters, &failures, &files, context)?;
-    deployments
-        .iter_mut()
-        .filter(|deployment| !deployment.is_example)
-        .for_each(|deployment| deployment.aliases.push(root.alias()));
+    let inputs =
+        Inputs { walked: &walked, named: paths, root: &Root::of(&walked), edits, record, upgraded_to };
+    let (mut files, tree) = read(inputs, &Mended::new())?;
+    let sheets: Vec<_> = files.iter().filter_map(File::promises).cloned().collect();
+    let is_excluded = |path: &Path| sheets.iter().any(|sheet| sheet.names_as_reviewed(path));
+    // No text inside such a file may be taken for a configuration.
+    let is_left_out =
+        |file: &mut File| is_excluded(&file.path) && file.source().is_some_and(broken::is_broken);
+    let left_out: Vec<_> = files.extract_if(.., is_left_out).collect();
+    let found = interpret(inputs, &mut files, &tree);
+    let survey_again = |mended: &Mended| {
+        let again = read(inputs, mended).and_then(|(mut files, tree)| interpret(inputs, &mut files, &tree));
+        again.unwrap_or_default()
+    };
+    let broken = broken::find(&tree, found.as_deref().unwrap_or_default(), is_excluded, survey_again);
+    if found.as_ref().is_err_and(IntakeError::lacks_facts) {
+        refuse(broken.iter())?;
+    }
+    let mut deployments: Vec<_> = found?.into_iter().map(|found| found.deployment).collect();
+    for deployment in &mut deployments {
+        left_out.iter().for_each(|file| deployment.take(&file.path, FileRole::Reviewed));
+    }
     deployments.sort_by(|a, b| a.name.cmp(&b.name));
     let listed: BTreeSet<_> = deployments.iter().flat_map(Deployment::listed_paths).collect();
     let ignored = files.into_iter().map(|file| file.path).filter(|path| !listed.contains(path)).collect();
-    Ok(Survey { deployments, ignored })
+    Ok(Survey { deployments, ignored, broken })
+}
+
+#[derive(Clone, Copy)]
+struct Inputs<'i> {
+    walked: &'i [PathBuf],
+    /// The paths that the user has typed.
+    named: &'i [PathBuf],
+    root: &'i Root,
+    edits: &'i [Edit],
+    record: Option<&'i Record>,
+    upgraded_to: Option<&'i Release>,
+}
+
+/// Whether the user has named the file itself, and not only its folder.
+fn is_named(named: &[PathBuf], file: &Path) -> bool {
+    named.iter().any(|path| path.strip_prefix(".").unwrap_or(path) == file)
 }
 
 fn read(
-    paths: &[PathBuf],
-    named: &[PathBuf],
-    root: &Root,
-    edits: &[Edit],
+    Inputs { walked, named, root, edits, .. }: Inputs,
+    mended: &Mended,
 ) -> Result<(Vec<File>, Tree), IntakeError> {
     let mut files = Vec::new();
     let mut texts = Vec::new();
     let mut bytes = 0;
-    for path in paths {
-        let content = content::read(path, named.contains(path), edits);
+    for path in walked {
+        let is_named = is_named(named, path);
+        let mut content = content::read(path, is_named, edits);
+        if let content::Content::Text { source, .. } = &mut content
+            && !mended.is_empty()
+            && let Some(text) = mended.get(&normalised(path))
+        {
+            source.text.clone_from(text);
+        }
         let text = content.source().cloned();
         bytes += text.as_ref().map_or(0, |source| source.text.len());
         if bytes > TEXT_BYTES_MAX {
             return Err(IntakeError::TooMuch(format!("{} MiB of text files", TEXT_BYTES_MAX >> 20)));
         }
-        let file = File::recognise(path.clone(), root.locate(path), content)?;
+        let file = File::recognise(path.clone(), root.locate(path), content, is_named)?;
         match file.promises() {
             Some(stated) => {
                 let read = |path: &PathBuf| content::read(path, true, edits).source().cloned();
@@ -212,6 +265,38 @@ fn read(
         files.push(file);
     }
     Ok((files, Tree::from_iter(texts)))
+}
+
+/// Removes from `files` those that a deployer or a statement accounts for.
+fn interpret(inputs: Inputs, files: &mut Vec<File>, tree: &Tree) -> Result<Vec<Found>, IntakeError> {
+    let Inputs { root, record, upgraded_to, .. } = inputs;
+    // An earlier survey has read other files.
+    crate::budget::Budget::take_exceeded();
+    let scopes = Scopes::of(files);
+    let deployed = deployers::find(tree);
+    let stated = files.iter().filter_map(File::promises).flat_map(|file| &file.configuration_files);
+    let claimed: BTreeSet<_> =
+        deployed.iter().flat_map(Deployed::paths).chain(stated).map(|path| normalised(path)).collect();
+    files.retain(|file| !claimed.contains(&normalised(&file.path)));
+
+    let context = Context { root, scopes: &scopes, tree, record, upgraded_to };
+    let (clusters, failures) = all_clusters(deployed, files, context)?;
+    let of_deployer = |Cluster { deployed, .. }: &Cluster| {
+        let parts: Vec<_> = deployed.parts().cloned().collect();
+        (parts, deployed.texts().filter_map(broken::error_of_configuration).collect())
+    };
+    let of_deployers: Vec<_> = clusters.iter().map(of_deployer).collect();
+    let deployments = assemble_all(clusters, &failures, files, context)?;
+    // The alert rules of other services are taken too, and the cluster does not need them.
+    let unrelated: BTreeSet<_> =
+        files.iter().filter(|file| file.observation.is_none()).map(|file| &file.path).collect();
+    let found = |(mut deployment, (parts, errors)): (Deployment, (Vec<PathBuf>, _))| {
+        deployment.aliases.extend((!deployment.is_example).then(|| root.alias()));
+        let taken = deployment.files.iter().map(|file| &file.path).filter(|path| !unrelated.contains(path));
+        let parts = parts.iter().chain(taken).map(|path| normalised(path)).collect();
+        Found { deployment, parts, errors }
+    };
+    Ok(deployments.into_iter().zip(of_deployers).map(found).collect())
 }
 
 /// The clusters of the deployers, and those that the other files describe. There is at least one.

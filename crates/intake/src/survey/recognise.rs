@@ -35,7 +35,12 @@ pub enum DetectedKind {
 impl File {
     /// # Errors
     /// It is a file of promises with an error. Without its promises, a verdict would be about something else.
-    pub fn recognise(path: PathBuf, location: Location, content: Content) -> Result<Self, InputError> {
+    pub fn recognise(
+        path: PathBuf,
+        location: Location,
+        content: Content,
+        is_named: bool,
+    ) -> Result<Self, InputError> {
         let observation = match &content {
             Content::Text { source, .. } => Observation::of(&path, &source.text),
             Content::TooLarge(text, _) => Observation::of(&path, text),
@@ -54,7 +59,7 @@ impl File {
                 "it is larger than {limit} MiB; give only the part about the server"
             )),
             Content::TooLarge(..) | Content::Program(_) | Content::Other => DetectedKind::Other,
-            Content::Text { source, .. } if stated::is_promises_file(&path, &source.text) => {
+            Content::Text { source, .. } if stated::is_meant(&path, &source.text, is_named) => {
                 DetectedKind::Promises(Box::new(stated::from_text(&path, &source.text)?))
             }
             Content::Text { source, has_byte_order_mark } => of_text(source, has_byte_order_mark),

@@ -18,11 +18,11 @@ fn node(number: u8, joins: &[u8]) -> String {
     )
 }
 
-fn sound() -> String {
+pub(super) fn sound() -> String {
     node(1, &[1, 2, 3])
 }
 
-fn folder<T: AsRef<[u8]>>(files: &[(&str, T)]) -> TempDir {
+pub(super) fn folder<T: AsRef<[u8]>>(files: &[(&str, T)]) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
     for (path, content) in files {
         let path = folder.path().join(path);
@@ -136,8 +136,43 @@ fn errors_say_what_was_found_and_where() {
     let message = error(&[("policy.hcl", "path \"a\" {}"), ("vaultquake.yaml", "slo: 99.9")]);
     assert!(message.contains("in 2 files") && message.contains("states neither `storage`"), "{message}");
     assert!(error(&[("vault.hcl", &(sound() + "ui = yes\n"))]).contains("vault.hcl:15: "));
-    assert!(error(&[("values.yaml", "server:\n\timage: vault\n")]).contains("line 2 is not valid YAML"));
-    assert!(error(&[("vault.hcl", &sound()), ("p.yaml", "slo: 101")]).contains("p.yaml:1: "));
+    assert!(
+        error(&[("values.yaml", "server:\n\timage: vault\n")])
+            .contains("values.yaml:2: this is not valid YAML")
+    );
+    assert!(
+        error(&[("vault.hcl", &sound()), ("p.yaml", "slo: 101\nkind: deployment")]).contains("p.yaml:1: ")
+    );
+}
+
+#[test]
+fn the_targets_of_another_service_are_not_those_of_the_cluster() {
+    let deployment = one(&[("vault.hcl", &sound()), ("shop/promises.yaml", "slo: 99.0")]);
+    assert_eq!(deployment.promises.slo_percent, None);
+    assert!(
+        deployment.assumptions.iter().any(|sentence| sentence.contains("shop/promises.yaml is not about"))
+    );
+}
+
+#[test]
+fn any_value_of_its_variable_makes_a_non_voter() {
+    for (value, non_voters) in [("false", 2), ("no", 2), ("", 0)] {
+        let compose = format!(
+            "services:\n  safe:\n    image: openbao/openbao:2.7.2\n    command: server\n    \
+             deploy: {{ replicas: 3 }}\n    volumes: [./a.hcl:/openbao/config/a.hcl]\n    \
+             environment: {{ BAO_RAFT_RETRY_JOIN_AS_NON_VOTER: '{value}' }}\n"
+        );
+        let deployment = one(&[("compose.yaml", &compose), ("a.hcl", &sound())]);
+        assert_eq!(deployment.facts.non_voter_count(), non_voters, "{value}");
+    }
+}
+
+#[test]
+fn folders_do_not_count_as_files() {
+    let folder = folder(&[("a/b/c", ""), ("d/e/f", "")]);
+    let walk = |most| walk::walk_at_most(&[folder.path().into()], most);
+    assert_eq!(walk(2).unwrap().len(), 2);
+    assert!(walk(1).unwrap_err().to_string().contains("more than 1 files"));
 }
 
 #[test]
@@ -179,7 +214,7 @@ fn environments_and_examples_are_never_mixed() {
         ("production/vault.hcl", &sound()),
         ("staging/vault.hcl", &sound()),
         ("vaultquake.yaml", "slo: 99\nrto: 1h"),
-        ("production/p.yaml", "slo: 99.9"),
+        ("production/p.yaml", "kind: deployment\nslo: 99.9"),
         ("promises/staging.yaml", "kind: deployment\nnodes: 5"),
     ]);
     assert_eq!(names(&found), ["prod", "staging"]);
@@ -193,7 +228,7 @@ fn environments_and_examples_are_never_mixed() {
     );
 
     let broken = sound() + "}";
-    let left = one(&[("a/vault.hcl", &sound()), ("b/vault.hcl", &broken), ("b/p.yaml", "slo: 99")]);
+    let left = one(&[("a/vault.hcl", &sound()), ("b/vault.hcl", &broken), ("b/vaultquake.yaml", "slo: 99")]);
     assert!(left.promises.slo_percent.is_none() && left.unread[0].reason.contains("b/vault.hcl:15"));
 }
 
@@ -276,7 +311,7 @@ fn snapshots_logs_and_keys_are_told_from_their_likes() {
         ("drills/files/vault.hcl", sound().into()),
     ]);
     std::os::unix::fs::symlink(folder.path(), folder.path().join("loop")).unwrap();
-    let Survey { deployments, ignored } = survey(&[folder.path().into()], &[]).unwrap();
+    let Survey { deployments, ignored, .. } = survey(&[folder.path().into()], &[]).unwrap();
     let paths = |names: &[&str]| names.iter().map(|name| folder.path().join(name)).collect::<Vec<_>>();
     assert_eq!((deployments.len(), ignored), (1, paths(&["other.tgz", "random.txt"])));
     assert_eq!(
@@ -301,8 +336,8 @@ fn files_of_another_environment_and_old_copies_are_left_out() {
     let deployment = one(&[
         ("vault.hcl", &sound()),
         ("vault.hcl.bak", &sound()),
-        ("p.yaml", "slo: 99.9"),
-        ("dev/p.yaml", "slo: 90"),
+        ("vaultquake.yaml", "slo: 99.9"),
+        ("dev/vaultquake.yaml", "slo: 90"),
     ]);
     assert_eq!((deployment.promises.slo_percent, deployment.unread.len()), (Some(99.9), 1));
     let folder = folder(&[("vault.hcl.orig", sound())]);

@@ -166,6 +166,7 @@ fn followed(visit: &Visit, parts: &[&str], files: &AnsibleFiles) -> Vec<PathBuf>
 /// The files of a role that no task of this host uses say nothing about it.
 fn account_for(visit: &Visit, deployed: &mut Deployed, files: &AnsibleFiles) {
     deployed.understood.extend(followed(visit, &[&LOGIC[..], &MATERIAL].concat(), files));
+    deployed.parsed.extend(followed(visit, &LOGIC, files));
     deployed.understood.sort();
     deployed.understood.dedup();
     let matters = |task: &&Task| {
@@ -197,6 +198,13 @@ fn account_for_inventory(
     deployed
         .understood
         .extend(paths.flat_map(|path| files.tree.below(&path)).map(|source| source.file.clone()));
+    for host in cluster.servers.iter().map(|server| server.host) {
+        let groups = inventory.groups_of(host).into_iter().chain(["all"]).map(|group| ("group_vars", group));
+        for (kind, name) in groups.chain([("host_vars", host)]) {
+            let sources = folders.iter().flat_map(|folder| files.named(&folder.join(kind), name));
+            deployed.parsed.extend(sources.map(|source| source.file.clone()));
+        }
+    }
     let is_hidden = |path: &&PathBuf| files.tree.get(path).is_some_and(|source| is_encrypted(&source.text));
     let hidden =
         deployed.understood.iter().filter(is_hidden).filter(|path| path.to_string_lossy().contains("vars"));

@@ -28,6 +28,7 @@ mod understood;
 use crate::deployed::Deployed;
 use crate::tree::{Tree, normalised};
 use files::ReleaseFiles;
+pub(crate) use files::names_server;
 
 /// The files that `others` have taken, such as values that Terraform installs, start no release.
 pub fn find(tree: &Tree, others: &[Deployed]) -> Vec<Deployed> {
