@@ -9,6 +9,8 @@ const SERVERS: [&str; 3] = ["vault", "openbao", "bao"];
 /// With any other word, such as `injector` or `staging`, a service may be something else than this cluster.
 const OF_THE_CLUSTER: [&str; 9] =
     ["", "hashicorp", "server", "cluster", "service", "api", "ha", "prod", "production"];
+/// The lengths of a month in OpenSLO v1, and in v1alpha as a count with its unit.
+const MONTHS: [&str; 10] = ["28d", "30d", "31d", "4w", "1M", "28Day", "30Day", "31Day", "4Week", "1Month"];
 const DESCRIBING_KEYS: [&str; 7] =
     ["name", "displayName", "description", "sli", "indicator", "indicatorRef", "objectives"];
 const OF_AVAILABILITY: [&str; 9] =
@@ -90,7 +92,8 @@ fn objectives(document: &Node) -> Vec<Option<Located<f64>>> {
     }
     // One short outage spends a whole slice, so the share of good slices is no share of time.
     let counts_slices = spec.text("budgetingMethod").is_some_and(|method| method == "Timeslices");
-    if counts_slices || !words.all(|word| SERVERS.contains(&word) || OF_THE_CLUSTER.contains(&word)) {
+    let is_of_the_cluster = words.all(|word| SERVERS.contains(&word) || OF_THE_CLUSTER.contains(&word));
+    if counts_slices || !is_of_the_cluster || !is_monthly(spec) {
         return vec![None];
     }
     let read = |slo: &Node, objective: &Node, percent: Option<f64>| {
@@ -110,4 +113,13 @@ fn objectives(document: &Node) -> Vec<Option<Located<f64>>> {
         read(document, objective, target.or(objective.number("targetPercent")))
     });
     of_sloth.chain(of_openslo).collect()
+}
+
+/// Error budgets are computed for a month. The same percentage of a week allows only a shorter outage.
+fn is_monthly(spec: &Node) -> bool {
+    let length = |window: &Node| {
+        ["duration", "count", "unit"].map(|key| window.text(key).unwrap_or_default()).concat()
+    };
+    let mut windows = spec.list("timeWindow").iter().chain(spec.list("timeWindows"));
+    windows.all(|window| MONTHS.contains(&length(window).as_str()))
 }

@@ -480,4 +480,15 @@ fn only_the_servers_availability_is_read_from_sloth_and_openslo() {
         assert_eq!(read(&text.replace("service: vault", "service: vault-prod"), ""), Some(99.99));
     }
     assert_eq!(read(&open.replace("objectives", "budgetingMethod: Timeslices, objectives"), ""), None);
+    for (window, percent) in [
+        ("timeWindow: [{ duration: 28d }]", Some(99.99)),
+        ("timeWindows: [{ unit: Month, count: 1 }]", Some(99.99)),
+        ("timeWindow: [{ duration: 7d }]", None),
+    ] {
+        assert_eq!(
+            read(&open.replace("objectives", &format!("{window}, objectives")), ""),
+            percent,
+            "{window}"
+        );
+    }
 }
