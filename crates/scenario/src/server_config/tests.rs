@@ -150,7 +150,7 @@ fn a_copy_keeps_its_own_seal_and_needs_raft() {
 fn every_harmless_option_can_be_kept() {
     let harmless = options::table().filter(|known| known.for_nodes == ForNodes::Keep).map(|known| known.name);
     let harmless = std::collections::BTreeSet::from_iter(harmless);
-    assert_eq!(harmless.len(), 117, "read `ForNodes::Keep` before you let another option through");
+    assert_eq!(harmless.len(), 120, "read `ForNodes::Keep` before you let another option through");
     for name in harmless {
         let printed = fast(&[RAFT, LISTENER, &format!("{name} = 7")]).1;
         assert!(printed.contains(&format!("kept: {name} = 7")), "{printed}");
