@@ -110,7 +110,11 @@ impl Marked {
         files.extend(files_below(self.temporary.path()));
         let is_new =
             |file: &PathBuf| file.metadata().and_then(|it| it.modified()).is_ok_and(|at| at >= self.began);
-        files.extend(files_below(&cache_folder().unwrap()).into_iter().filter(is_new));
+        // The disks of the test Kubernetes are in the cache too. A runner pod has the token until it has
+        // healed the cluster, and the tests there check that the pod is then removed.
+        let cache = cache_folder().unwrap();
+        let is_of_kubernetes = |file: &PathBuf| file.starts_with(cache.join("kubernetes"));
+        files.extend(files_below(&cache).into_iter().filter(|file| !is_of_kubernetes(file) && is_new(file)));
         let state = files_below(&self.directory.join("state"));
         leaks.extend(find(&self.credentials, [files.clone(), state.clone()].concat()));
         leaks.extend(find(
