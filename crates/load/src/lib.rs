@@ -62,6 +62,7 @@
 //!
 //! Internal: the library is the crate `vaultquake`.
 
+mod audit_entry;
 mod choose_node;
 mod classify_response;
 mod connection_limit;
@@ -78,6 +79,7 @@ mod stored_ciphertexts;
 mod timer;
 mod workload;
 
+pub use audit_entry::AuditEntry;
 pub use database_leases::Leases;
 pub use dedicated_runtime::DedicatedRuntime;
 pub use engine::{LoadEngine, RemoteRunner, RunningLoad, longest_ramp, serve_run};

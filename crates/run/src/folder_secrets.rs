@@ -11,7 +11,7 @@ use vaultquake_cluster::backend::attach::{HOOK_LOGS, intents_file};
 use vaultquake_cluster::sandbox::leftovers::has_copy;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::{GIT_IGNORE, RunFolder, SCENARIO_SOURCE, STATE_POINTER};
-use vaultquake_model::secret_scan::{Masker, Search};
+use vaultquake_model::secret_scan::{Masker, Search, Secret};
 
 /// An empty file that is written once all logs are masked. Only the process that carried out the run knows
 /// its secrets, so the logs of a killed run can never be masked.
@@ -59,7 +59,8 @@ pub fn mask_logs(folder: &RunFolder) {
 fn try_mask_logs(folder: &RunFolder) -> io::Result<()> {
     let mask = folder.mask();
     mask.add_environment();
-    for secret in folder.secrets()?.iter().flat_map(|keys| &keys.secrets) {
+    let secrets = folder.secrets()?.map(|keys| keys.secrets).unwrap_or_default();
+    for secret in &secrets {
         str::from_utf8(&secret.bytes).into_iter().for_each(|text| mask.add(text));
     }
     let masker = &mask.masker()?;
@@ -72,10 +73,10 @@ fn try_mask_logs(folder: &RunFolder) -> io::Result<()> {
             mask_file(&path, masker)?;
         }
     }
-    // The judge reads the servers' logs, so they change only if a server has written tokens to them.
+    // The judge reads the servers' logs, so they change only if a server has written secrets to them.
     for entry in fs::read_dir(folder.logs())? {
         let log = entry?.path();
-        if log.is_file() && !is_free_of_tokens(&log) {
+        if log.is_file() && !is_free_of_secrets(&log, &secrets) {
             mask_file(&log, masker)?;
         }
     }
@@ -152,7 +153,7 @@ impl Facts {
             _ if self.has_copy => Fate::Moves,
             // A store is encrypted, and its keys are removed.
             Some("data") => Fate::Stays,
-            Some("audit") if is_free_of_tokens(path) => Fate::Stays,
+            Some("audit") if is_free_of_secrets(path, &[]) => Fate::Stays,
             Some("audit") => Fate::Moves,
             _ if is_log(file) && self.are_logs_masked => Fate::Stays,
             _ if about.len() == 0 => Fate::IsRemoved,
@@ -187,9 +188,9 @@ fn is_log(file: &Path) -> bool {
 }
 
 /// An audit device with `log_raw` writes tokens and secrets as they are, to its file or to the server's log.
-fn is_free_of_tokens(path: &Path) -> bool {
-    let found = Search::new(&[], &[]).and_then(|search| search.run(File::open(path)?, &|| false));
-    found.is_ok_and(|found| found.tokens().is_none())
+fn is_free_of_secrets(path: &Path, known: &[Secret]) -> bool {
+    let found = Search::new(known, &[]).and_then(|search| search.run(File::open(path)?, &|| false));
+    found.is_ok_and(|found| found.tokens().is_none() && found.hits.is_empty())
 }
 
 /// `file` is the path below the private folder.

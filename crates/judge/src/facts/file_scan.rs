@@ -1,6 +1,7 @@
 //! What the files of a run show, and which of them are incomplete.
 
 use super::Facts;
+use std::collections::BTreeSet;
 use vaultquake_model::{AuditRead, Event, PlaceKind, PlaintextSearch, Unread, Workload};
 
 /// Reasons why the audit files may be incomplete. A missing entry is then no proof.
@@ -25,11 +26,16 @@ pub fn audit_doubts(facts: &Facts, read: &AuditRead) -> Vec<String> {
 
 /// Reasons why a secret may be in a place that was not searched.
 pub fn search_doubts(search: &PlaintextSearch) -> Vec<String> {
+    doubts_about(search, &PlaceKind::OF_SERVERS)
+}
+
+/// `written` are the kinds of files that the servers have written.
+fn doubts_about(search: &PlaintextSearch, written: &[PlaceKind]) -> Vec<String> {
     let mut uncertainties = not_read(&search.unread);
     // Most runs take no snapshot.
     let snapshots =
         search.places.iter().map(|searched| searched.kind).find(|kind| *kind == PlaceKind::Snapshot);
-    for kind in PlaceKind::OF_SERVERS.into_iter().chain([PlaceKind::RunFolder]).chain(snapshots) {
+    for kind in written.iter().copied().chain([PlaceKind::RunFolder]).chain(snapshots) {
         let mut locations = search.places.iter().filter(|searched| searched.kind == kind);
         // The reasons why nothing was read say enough.
         let was_searched = search.unread.is_empty() || locations.clone().any(|searched| searched.files > 0);
@@ -62,11 +68,38 @@ impl<'a> Facts<'a> {
         unread.absent && self.forwarding().contains(&unread.node) && !self.has_led(&unread.node)
     }
 
-    /// The same for this run.
+    /// The same for this run. On a node that Vaultquake has started, a file that does not exist hides nothing:
+    /// the node was never started, has served no request, or has lost its disk.
     pub fn doubts_of(&self, search: &PlaintextSearch) -> Vec<String> {
+        let owns_nodes = self.run.info.backend_kind().owns_nodes();
         let mut search = search.clone();
-        search.unread.retain(|unread| !self.need_not_be(unread));
-        search_doubts(&search)
+        search.unread.retain(|unread| !(self.need_not_be(unread) || owns_nodes && unread.absent));
+        if !owns_nodes || self.writes_audit_files() {
+            return search_doubts(&search);
+        }
+        // Each node has one entry, its first, which says that it has no audit file.
+        let mut nodes = BTreeSet::new();
+        search
+            .unread
+            .retain(|unread| self.track(&unread.node).is_none() || !nodes.insert(unread.node.clone()));
+        doubts_about(&search, &[PlaceKind::ServerLog, PlaceKind::StoredData])
+    }
+
+    /// Whether Vaultquake has started the nodes with an audit device that writes a file.
+    pub(crate) fn writes_audit_files(&self) -> bool {
+        let info = &self.run.info;
+        info.backend_kind().owns_nodes() && info.scenario.blueprint.audit_files().next().is_some()
+    }
+
+    /// Whether the run got as far as the files of its own nodes, so that it should have checked them. The
+    /// secrets in the copy of a cluster are not known, so its files are not checked.
+    pub(crate) fn had_files_to_check(&self) -> bool {
+        let info = &self.run.info;
+        let has_all_logs =
+            |event: &Event| matches!(event, Event::LogsRead(read) if read.nodes.len() == info.nodes.len());
+        info.backend_kind().owns_nodes()
+            && !info.scenario.deployment.from_snapshot
+            && self.events().any(|(_, event)| has_all_logs(event))
     }
 
     /// The last one, because a long run also writes what it has found so far. The same holds for the search.

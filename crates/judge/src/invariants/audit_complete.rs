@@ -12,7 +12,8 @@ use super::{Checked, line, listed, not_listed, sentences, through, violation, wh
 use crate::facts::{Facts, FaultFact, audit_doubts, seconds};
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    AuditRead, FaultKind, NodeId, Operation, Unaudited, Verdict, Violation, ViolationCode as Code, counted,
+    AuditRead, FaultKind, InvariantId, NodeId, Operation, Unaudited, Verdict, Violation,
+    ViolationCode as Code, counted,
 };
 
 const DESCRIBED_MAX: usize = 50;
@@ -22,7 +23,17 @@ const SHOWN_MAX: usize = 5;
 const WRITTEN_BACK_WITHIN_MS: f64 = 45_000.0;
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts.audit_read().is_some()
+    let Some(read) = facts.audit_read() else {
+        return facts.writes_audit_files() && facts.had_files_to_check();
+    };
+    let has_files = facts.writes_audit_files() || !read.files.is_empty();
+    has_files && read.acknowledged > without_id_by_design(facts, read)
+}
+
+/// A request of the user or of a preset can have a response without a body, and so without an id.
+fn without_id_by_design(facts: &Facts, read: &AuditRead) -> u64 {
+    let of_user = facts.history().count(|op| op.is_ok() && (op.op.is_user_defined() || op.op.is_preset()));
+    read.unjoinable.min(of_user)
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -38,12 +49,14 @@ pub fn check(facts: &Facts) -> Checked {
     if checked == 0 {
         uncertainties.push("no acknowledged request could be searched for".into());
     }
+    let is_expected = facts.run.info.scenario.expects(InvariantId::AuditComplete.name());
+    let tolerated = if is_expected { 0 } else { without_id_by_design(facts, read) };
+    let is_whole = uncertainties.is_empty() && unlisted == 0 && read.unjoinable == tolerated;
+    let coverage = if is_whole { Verdict::Pass } else { Verdict::Inconclusive };
     if read.unjoinable > 0 {
         uncertainties
             .push(format!("{} acknowledged requests have no unique id to search for", read.unjoinable));
     }
-    let coverage =
-        if uncertainties.is_empty() && unlisted == 0 { Verdict::Pass } else { Verdict::Inconclusive };
     let more = not_listed("violations", unlisted);
     let violations = missing.into_iter().chain(repeated(facts)).collect();
     let note = sentences(uncertainties.into_iter().chain(more).chain([broken(read), lacking(read)]));
@@ -166,10 +179,10 @@ fn lacking(read: &AuditRead) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::invariants::testing::{run_of, verdict, write};
+    use crate::invariants::testing::{operation, run_of, verdict, write};
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::{RunBuilder, node};
-    use vaultquake_model::{AuditFileRead, Entry, Event, Unread};
+    use vaultquake_model::{AuditFileRead, Entry, Event, Unread, Workload};
 
     /// Three acknowledged writes, with this result of reading the audit files.
     fn run(read: AuditRead) -> SavedRun {
@@ -257,6 +270,25 @@ mod tests {
         assert_eq!((failed, found.violations.len()), (Verdict::Fail, 1));
         assert!(found.violations[0].summary.contains("the same request id"), "{found:?}");
         assert!(found.violations[0].evidence[1].contains(r#""id":2,"#), "{found:?}");
+    }
+
+    #[test]
+    fn own_requests_without_an_id_are_a_gap_only_if_the_check_is_expected() {
+        let mut run = run(AuditRead { audited: 2, unjoinable: 1, ..whole() });
+        run.history[2] = operation(Workload::Request, 300, 308);
+        assert_eq!(verdict(check, &run).0, Verdict::Pass);
+        run.info.scenario.expect = vec!["audit-complete".into()];
+        assert_eq!(verdict(check, &run).0, Verdict::Inconclusive);
+    }
+
+    #[test]
+    fn it_does_not_apply_without_audit_files_or_requests() {
+        assert!(has_data(&Facts::of(&run(whole()))));
+        assert!(!has_data(&Facts::of(&run(AuditRead { acknowledged: 0, audited: 0, ..whole() }))));
+        let mut unread = run(AuditRead { files: vec![], ..without(0, 0) });
+        assert!(has_data(&Facts::of(&unread)));
+        unread.info.backend = "attach".into();
+        assert!(!has_data(&Facts::of(&unread)));
     }
 
     #[test]

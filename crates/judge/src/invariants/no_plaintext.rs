@@ -8,8 +8,14 @@ use super::{Checked, line, violation};
 use crate::facts::Facts;
 use vaultquake_model::{PlaceKind, PlaintextHit, ViolationCode as Code};
 
+/// The check applies to an attached cluster if its attach file names every kind of file. A secret that was
+/// found counts in any case.
 pub fn has_data(facts: &Facts) -> bool {
-    facts.plaintext_search().is_some()
+    let Some(search) = facts.plaintext_search() else { return facts.had_files_to_check() };
+    let has_files = |kind| search.places.iter().any(|place| place.kind == kind && place.files > 0);
+    facts.run.info.backend_kind().owns_nodes()
+        || search.hits.iter().any(|hit| hit.kind != PlaceKind::RunFolder)
+        || PlaceKind::OF_SERVERS.into_iter().all(has_files)
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -49,7 +55,7 @@ mod tests {
     use crate::invariants::testing::verdict;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
-    use vaultquake_model::{Event, PlaintextSearch, SearchedPlace, Unread, Verdict};
+    use vaultquake_model::{Event, LogsRead, PlaintextSearch, SearchedPlace, Unread, Verdict};
 
     fn searched() -> PlaintextSearch {
         let searched = |kind: PlaceKind| SearchedPlace {
@@ -106,6 +112,43 @@ mod tests {
     fn what_stands_in_our_own_files_is_no_servers_failure() {
         let search = PlaintextSearch { hits: vec![hit(PlaceKind::RunFolder)], hits_total: 2, ..searched() };
         assert_eq!(verdict(check, &run(search)).0, Verdict::Pass);
+    }
+
+    #[test]
+    fn an_attached_cluster_with_some_files_has_data_only_if_a_secret_was_found() {
+        let attached = |search| {
+            let mut run = run(search);
+            run.info.backend = "attach".into();
+            has_data(&Facts::of(&run))
+        };
+        let mut only_audit = searched();
+        only_audit.places.truncate(1);
+        assert!(attached(searched()) && !attached(only_audit.clone()));
+        assert!(attached(PlaintextSearch { hits: vec![hit(PlaceKind::Audit)], hits_total: 2, ..only_audit }));
+    }
+
+    #[test]
+    fn files_that_were_never_written_hide_nothing() {
+        let unread = |absent| Unread { node: node("n1"), reason: "no file".into(), absent };
+        let lost = PlaintextSearch { unread: vec![unread(true)], ..searched() };
+        assert_eq!(verdict(check, &run(lost)).0, Verdict::Pass);
+        for (entries, expected) in [(1, Verdict::Pass), (2, Verdict::Inconclusive)] {
+            let mut search = PlaintextSearch { unread: vec![unread(false); entries], ..searched() };
+            search.places[0].control_found = false;
+            let mut unaudited = run(search);
+            unaudited.info.scenario.blueprint.audit.clear();
+            assert_eq!(verdict(check, &unaudited).0, expected);
+        }
+    }
+
+    #[test]
+    fn a_search_that_is_missing_from_a_finished_run_is_inconclusive() {
+        let nodes = ["n1", "n2", "n3"].map(node).to_vec();
+        let mut run = steady_run().event(32e3, Event::LogsRead(LogsRead { nodes, unread: vec![] })).build();
+        assert!(has_data(&Facts::of(&run)));
+        assert_eq!(verdict(check, &run).0, Verdict::Inconclusive);
+        run.info.scenario.deployment.from_snapshot = true;
+        assert!(!has_data(&Facts::of(&run)));
     }
 
     #[test]

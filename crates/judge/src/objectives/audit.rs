@@ -4,8 +4,7 @@ use super::measurement::{Judged, Measurement};
 use crate::facts::{Facts, audit_doubts};
 use vaultquake_model::{Bound, PlaceKind, Unit};
 
-const NOT_READ: &str = "the files were not searched, because the run ended early, or because they exceed \
-                        256 MiB and the scenario does not expect this check";
+const NOT_READ: &str = "the files were not searched, because the run ended early or used a copy of a cluster";
 
 /// The share of acknowledged requests that are in an audit file, of those that could be searched for. A
 /// missing one is proof. If some could not be searched for, finding all others says little.

@@ -57,7 +57,7 @@ pub async fn run(
     let is_long = request.scenario.stretched_to().is_some();
     let history = history_writer(&if is_long { folder.compressed_history() } else { folder.history() })?;
     let recording = Recording { folder: &folder, started_at, journal: &journal, history: &history };
-    let ended = set_up_and_run(&request, recording, progress, &stop).await;
+    let ended = set_up_and_run(&request, recording, progress.clone(), &stop).await;
     if let Err(error) = &ended {
         journal.write(Event::HarnessError { reason: error.to_string() });
     }
@@ -66,7 +66,7 @@ pub async fn run(
     }
     if let Ok((remains, removed)) = &ended
         && let Err(error) =
-            file_scan::look(&request.scenario, &folder, remains.clone(), removed.clone(), &journal, &stop)
+            file_scan::look(&folder, remains.clone(), removed.clone(), &journal, progress.as_ref(), &stop)
                 .await
     {
         journal.write(Event::HarnessError { reason: format!("the server files are unreadable: {error}") });

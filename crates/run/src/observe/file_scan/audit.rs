@@ -4,16 +4,19 @@
 //! it is the leader's id. Responses without a body have no id; these are counted by path or by kind. A
 //! standby's own attempt also leaves a pair of entries, but its response is an error, so only responses
 //! without an error count.
+//!
+//! The join keeps each request id in memory. The ids of a large history are therefore divided into parts, and
+//! the files are read once for each part.
 
 use super::RunFiles;
 use super::find_files::{is_compressed, name, with_rotated};
 use super::match_without_id::AuditMatchKey;
-use serde::Deserialize;
-use std::borrow::Cow;
 use std::collections::hash_map::Entry;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::hash::{BuildHasher, RandomState};
 use std::io::{self, BufRead, BufReader, Read};
 use std::path::Path;
+use vaultquake_load::AuditEntry;
 use vaultquake_model::record::open_text;
 use vaultquake_model::{AuditFileRead, AuditRead, LackingField, Operation, Unaudited, Unread, Workload};
 
@@ -26,6 +29,8 @@ const OPERATIONS_MAX: usize = 5;
 /// No entry is as long as this. The limit keeps such a line from filling the memory.
 pub(super) const LINE_MAX: u64 = 16 << 20;
 const BUFFER_BYTES: usize = 1 << 18;
+/// A history of this size has about two million requests, whose ids take about 300 MB.
+const HISTORY_BYTES_PER_PART: u64 = 512 << 20;
 
 struct ByRequest {
     operation: u64,
@@ -58,56 +63,51 @@ pub(super) struct Join {
     /// Whether the load wrote to a mount of KV version 1, whose paths have another form.
     has_values: bool,
     is_read_once: bool,
+    /// `None` if all request ids are joined at once.
+    part: Option<Part>,
     read: AuditRead,
     lacking: BTreeMap<&'static str, u64>,
 }
 
-#[derive(Deserialize)]
-struct AuditEntry<'a> {
-    #[serde(borrow, default)]
-    time: Cow<'a, str>,
-    #[serde(borrow, rename = "type")]
-    kind: Cow<'a, str>,
-    #[serde(borrow, default)]
-    auth: Option<Auth<'a>>,
-    #[serde(borrow)]
-    request: Request<'a>,
-    #[serde(borrow, default)]
-    error: Option<Cow<'a, str>>,
-}
-
-#[derive(Deserialize)]
-struct Auth<'a> {
-    #[serde(borrow, default)]
-    metadata: Option<Metadata<'a>>,
-}
-
-#[derive(Deserialize)]
-struct Metadata<'a> {
-    #[serde(borrow, default)]
-    tenant_id: Option<Cow<'a, str>>,
-}
-
-#[derive(Deserialize)]
-struct Request<'a> {
-    #[serde(borrow, default)]
-    id: Cow<'a, str>,
-    #[serde(borrow, default)]
-    operation: Cow<'a, str>,
-    #[serde(borrow, default)]
-    path: Cow<'a, str>,
-    #[serde(borrow, default)]
-    remote_address: Cow<'a, str>,
+/// The request ids that one reading of the files joins.
+struct Part {
+    number: u64,
+    count: u64,
+    hasher: RandomState,
 }
 
 pub fn read(history: &Path, remains: &RunFiles, is_cancelled: &dyn Fn() -> bool) -> io::Result<AuditRead> {
+    read_in_parts(history, remains, history.metadata()?.len() / HISTORY_BYTES_PER_PART + 1, is_cancelled)
+}
+
+fn read_in_parts(
+    history: &Path,
+    remains: &RunFiles,
+    count: u64,
+    is_cancelled: &dyn Fn() -> bool,
+) -> io::Result<AuditRead> {
     let mut join = Join { is_read_once: true, ..Join::default() };
-    for_each_line(history, is_cancelled, |line| {
-        // The judging half reports lines that cannot be read.
-        if let Ok(operation) = serde_json::from_slice::<Operation>(line) {
-            join.acknowledge(&operation);
-        }
-    })?;
+    let hasher = RandomState::new();
+    for number in 0..count {
+        join.part = if count > 1 { Some(Part { number, count, hasher: hasher.clone() }) } else { None };
+        for_each_line(history, is_cancelled, |line| {
+            // The judging half reports lines that cannot be read.
+            let Ok(operation) = serde_json::from_slice::<Operation>(line) else { return };
+            // The entries of an operation without an id can be in any part, so it is known from the first.
+            if operation.request.as_deref().map_or(number == 0, |id| join.is_in_part(id)) {
+                join.acknowledge(&operation);
+            }
+        })?;
+        read_files(&mut join, remains, is_cancelled);
+        join.settle(u64::MAX);
+    }
+    join.settle_all();
+    Ok(join.so_far())
+}
+
+fn read_files(join: &mut Join, remains: &RunFiles, is_cancelled: &dyn Fn() -> bool) {
+    join.read.files.clear();
+    join.read.unread.clear();
     // Nodes may share an audit file.
     let mut known = BTreeSet::new();
     for node in &remains.nodes {
@@ -145,8 +145,6 @@ pub fn read(history: &Path, remains: &RunFiles, is_cancelled: &dyn Fn() -> bool)
             join.read.files.push(counted);
         }
     }
-    join.settle_all();
-    Ok(join.so_far())
 }
 
 /// Calls `f` for each line, without its line feed. Only one line is in memory at a time. The last line may
@@ -165,6 +163,10 @@ fn for_each_line(path: &Path, is_cancelled: &dyn Fn() -> bool, mut f: impl FnMut
 }
 
 impl Join {
+    fn is_in_part(&self, id: &str) -> bool {
+        self.part.as_ref().is_none_or(|part| part.hasher.hash_one(id) % part.count == part.number)
+    }
+
     /// Counts an operation whose entries cannot be searched for.
     pub fn give_up(&mut self, operation: &Operation) {
         self.read.acknowledged += u64::from(needs_entries(operation));
@@ -211,17 +213,17 @@ impl Join {
         if line.is_empty() {
             return;
         }
-        let entry = match serde_json::from_slice::<AuditEntry>(line) {
-            Ok(entry) => entry,
-            Err(_) => {
-                // After an entry that a full disk or a power loss cut off, the next entry follows on the same
-                // line.
-                counted.broken += 1;
-                let Some(entry) = entry_after_incomplete_one(line) else { return };
-                entry
-            }
-        };
+        let entry = AuditEntry::parse(line).or_else(|| {
+            // After an entry that a full disk or a power loss cut off, the next entry follows on the same
+            // line.
+            counted.broken += 1;
+            entry_after_incomplete_one(line)
+        });
+        let Some(entry) = entry else { return };
         counted.entries += 1;
+        if !self.is_in_part(&entry.request.id) {
+            return;
+        }
         let is_request = entry.kind == "request";
         let is_answer = entry.kind == "response" && entry.error.as_deref().is_none_or(str::is_empty);
         if let Some(known) = self.by_request.get_mut(&*entry.request.id) {
@@ -249,15 +251,12 @@ impl Join {
     }
 
     fn look_at_fields(&mut self, entry: &AuditEntry, nameless: bool) {
-        let metadata = entry.auth.as_ref().and_then(|auth| auth.metadata.as_ref());
-        let has_tenant =
-            metadata.and_then(|metadata| metadata.tenant_id.as_deref()).is_some_and(|id| !id.is_empty());
         let fields = [
             ("time", !entry.time.is_empty()),
             ("operation", !entry.request.operation.is_empty()),
             ("path", !entry.request.path.is_empty()),
             ("remote_address", !entry.request.remote_address.is_empty()),
-            ("tenant_id", has_tenant || nameless),
+            ("tenant_id", entry.has_tenant() || nameless),
         ];
         self.read.entries_of_tenants += 1;
         let mut is_complete = true;
@@ -339,7 +338,7 @@ fn entry_after_incomplete_one(line: &[u8]) -> Option<AuditEntry<'_>> {
     // Vault sorts the keys of an entry, and OpenBao begins with the time.
     [br#"{"time":"#, br#"{"auth":"#].into_iter().find_map(|beginning| {
         let mut starts = (1..line.len()).rev().filter(|at| line[*at..].starts_with(beginning)).take(2);
-        starts.find_map(|at| serde_json::from_slice(&line[at..]).ok())
+        starts.find_map(|at| AuditEntry::parse(&line[at..]))
     })
 }
 
@@ -393,7 +392,9 @@ mod tests {
             let kv_mount = "secret".into();
             let stored = String::new();
             let remains = RunFiles { nodes: vec![node("n1"), node("n2")], kv_mount, stored };
-            read(&history, &remains, &|| false).unwrap()
+            let whole = read(&history, &remains, &|| false).unwrap();
+            assert_eq!(read_in_parts(&history, &remains, 3, &|| false).unwrap(), whole);
+            whole
         }
     }
 

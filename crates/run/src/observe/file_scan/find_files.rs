@@ -1,6 +1,5 @@
 //! Finds the files of a node: the named ones, their rotated versions, and everything below a folder.
 
-use super::RunFiles;
 use std::path::{Path, PathBuf};
 use std::{fs, io};
 
@@ -48,15 +47,4 @@ pub fn name(path: &Path) -> String {
 pub fn is_compressed(path: &Path) -> bool {
     path.extension()
         .is_some_and(|extension| ["gz", "bz2", "xz", "zst"].iter().any(|known| extension == *known))
-}
-
-/// The size of all readable files. Files that cannot be found count as empty.
-pub fn total_bytes(remains: &RunFiles) -> u64 {
-    let of_node = |files: &vaultquake_cluster::backend::NodeFiles| {
-        let audit = files.audit.iter().filter_map(|file| with_rotated(file).ok()).flatten();
-        let data = files.data.iter().filter_map(|folder| below(folder).ok()).flatten();
-        let log = files.log.iter().cloned();
-        audit.chain(data).chain(log).filter_map(|path| Some(fs::metadata(path).ok()?.len())).sum::<u64>()
-    };
-    remains.nodes.iter().map(|node| of_node(&node.files)).sum()
 }

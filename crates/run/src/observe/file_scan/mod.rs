@@ -11,8 +11,7 @@
 //!   log. A kind of file without its word was not searched. A secret in the harness's own files is a failure
 //!   of the harness (exit code 3).
 //! * **An attached cluster goes on running.** Its files are read where the attach file names them.
-//! * **Small files are always checked.** What a scenario does not ask for is done where all files together
-//!   are at most 256 MiB.
+//! * **Every run checks all of its files.** They are read as streams, so their size costs only time.
 //! * **A long run checks its files while it goes on** (`digest`), and only what is left afterwards.
 
 mod audit;
@@ -51,15 +50,12 @@ pub struct NodeRemains {
     pub files: NodeFiles,
 }
 
-/// What the scenario requires. Other checks are done only if they take very little time.
+/// The checks to carry out.
 #[derive(Clone, Copy)]
 pub struct RequiredScans {
     pub audit: bool,
     pub secrecy: bool,
 }
-
-/// This much is read in less than a second.
-const CHEAP_BYTES: u64 = 256 << 20;
 
 /// Checks the files and writes the results to the journal. Stops early when `is_cancelled`. Does nothing if
 /// the run has no secrets yet.
@@ -70,16 +66,15 @@ pub async fn look_at_rest(
     journal: &Journal,
     is_cancelled: impl Fn() -> bool + Send + Sync + 'static,
 ) -> io::Result<()> {
-    look_at_what_is_left(folder, remains, asked, None, journal, is_cancelled).await
+    look_at_what_is_left(folder, remains, asked, PlaintextSearch::default(), journal, is_cancelled).await
 }
 
-/// The same after a long run, which has joined its audit files already. `removed` is its search of the files
-/// that are gone.
+/// The same for a run that may have removed files already. `removed` is its search of those files.
 pub async fn look_at_what_is_left(
     folder: &RunFolder,
     remains: RunFiles,
     asked: RequiredScans,
-    removed: Option<PlaintextSearch>,
+    removed: PlaintextSearch,
     journal: &Journal,
     is_cancelled: impl Fn() -> bool + Send + Sync + 'static,
 ) -> io::Result<()> {
@@ -87,19 +82,14 @@ pub async fn look_at_what_is_left(
     let journal = journal.clone();
     blocking(move || {
         let Some(secrets) = folder.secrets()? else { return Ok(()) };
-        let is_cheap = find_files::total_bytes(&remains) <= CHEAP_BYTES;
-        if removed.is_none() && (asked.audit || is_cheap) {
+        if asked.audit {
             let read = audit::read(&folder.history(), &remains, &is_cancelled)?;
             if !is_cancelled() {
                 journal.write(Event::AuditRead(Box::new(read)));
             }
         }
-        let removed = removed.unwrap_or_default();
-        if asked.secrecy || is_cheap || !removed.places.is_empty() {
+        if asked.secrecy {
             let found = plaintext::search(&folder, &remains, &secrets, removed, &is_cancelled)?;
-            if is_cancelled() {
-                return Ok(());
-            }
             for hit in found.hits.iter().filter(|hit| hit.kind == PlaceKind::RunFolder) {
                 let reason =
                     format!("the {} is in {} at byte {} ({})", hit.secret, hit.file, hit.offset, hit.form);
@@ -115,8 +105,11 @@ pub async fn look_at_what_is_left(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::fs;
+    use std::fs::{self, File};
+    use std::os::unix::fs::FileExt;
     use std::time::Instant;
+
+    const SECRETS: &str = r#"{"access":{"root_token":"s.0123456789","unseal_keys":[],"tenants":[]},"canary":"vqc0123456789ab"}"#;
 
     async fn journal_after(planted: &str) -> String {
         let directory = tempfile::tempdir().unwrap();
@@ -131,10 +124,27 @@ mod tests {
         let look = || look_at_rest(&folder, remains.clone(), required, &journal, || false);
         look().await.unwrap();
         assert_eq!(fs::read_to_string(folder.journal()).unwrap(), "", "there are no secrets yet");
-        let secrets = r#"{"access":{"root_token":"s.0123456789","unseal_keys":[],"tenants":[]},"canary":"vqc0123456789ab"}"#;
-        folder.write_secret("secrets.json", secrets.as_bytes()).unwrap();
+        folder.write_secret("secrets.json", SECRETS.as_bytes()).unwrap();
         look().await.unwrap();
         fs::read_to_string(folder.journal()).unwrap()
+    }
+
+    #[tokio::test]
+    async fn a_secret_is_found_at_the_end_of_a_large_store() {
+        let directory = tempfile::tempdir().unwrap();
+        let folder = RunFolder::make(directory.path()).unwrap();
+        folder.write_secret("secrets.json", SECRETS.as_bytes()).unwrap();
+        let data = directory.path().join("data");
+        fs::create_dir(&data).unwrap();
+        File::create(data.join("vault.db")).unwrap().write_all_at(b"s.0123456789", 300 << 20).unwrap();
+        let files = NodeFiles { data: Some(data), ..NodeFiles::default() };
+        let node = NodeRemains { id: NodeId::new("n1"), url: "https://n1".into(), files };
+        let remains = RunFiles { nodes: vec![node], kv_mount: "secret".into(), stored: "sys/policy/".into() };
+        let journal = Journal::create(&folder.journal(), Instant::now()).unwrap();
+        let scans = RequiredScans { audit: false, secrecy: true };
+        look_at_rest(&folder, remains, scans, &journal, || false).await.unwrap();
+        let written = fs::read_to_string(folder.journal()).unwrap();
+        assert!(written.contains(r#""file":"vault.db","offset":314572800"#), "{written}");
     }
 
     #[tokio::test]

@@ -48,18 +48,24 @@ pub fn search(
     if !snapshots.is_empty() {
         searching.location(PlaceKind::Snapshot, None, snapshots);
     }
+    if is_cancelled() {
+        searching.unread(None, "the search was interrupted".into(), false);
+    }
     Ok(searching.found)
 }
 
-/// The control words. Audit files contain tenants, stored data contains the names of policies, and a server
-/// logs its address and its mounts.
+/// The control words. Audit files contain tenants, and stored data contains the names of policies. A server
+/// logs its address and its mounts, and at any log level it prints its configuration when it starts.
 fn controls(remains: &RunFiles, tenants: &[String]) -> Vec<(PlaceKind, String)> {
-    let audited = tenants.iter().take(1).map(|tenant| (PlaceKind::Audit, tenant.clone()));
+    // The audit files of a cluster that Vaultquake has set up contain requests even without any load.
+    let audited = tenants.iter().take(1).map(String::as_str).chain([r#""type":"request""#]);
+    let audited = audited.map(|word| (PlaceKind::Audit, word.to_owned()));
     let stored = [PlaceKind::StoredData, PlaceKind::Snapshot].map(|kind| (kind, remains.stored.clone()));
     let addresses = remains.nodes.iter().map(|node| (PlaceKind::ServerLog, node.url.clone()));
-    let mount = (PlaceKind::ServerLog, format!("path={}/", remains.kv_mount));
+    let logged = [format!("path={}/", remains.kv_mount), " server configuration:".to_owned()];
+    let logged = logged.map(|word| (PlaceKind::ServerLog, word));
     let ours = remains.nodes.iter().take(1).map(|node| (PlaceKind::RunFolder, format!("\"{}\"", node.id)));
-    audited.chain(stored).chain(addresses).chain([mount]).chain(ours).collect()
+    audited.chain(stored).chain(addresses).chain(logged).chain(ours).collect()
 }
 
 impl<'a> Searching<'a> {
@@ -110,7 +116,8 @@ impl<'a> Searching<'a> {
         self.index_of(kind, node);
         for path in paths {
             if let Err(error) = self.file(kind, node, &path) {
-                self.unread(node, format!("{}: {error}", name(&path)), false);
+                let absent = error.kind() == io::ErrorKind::NotFound;
+                self.unread(node, format!("{}: {error}", name(&path)), absent);
             }
         }
     }
