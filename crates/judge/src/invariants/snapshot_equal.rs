@@ -1,5 +1,6 @@
 //! `snapshot-equal`: a snapshot taken under load contains exactly what was acknowledged before it. To check
-//! this, the run restores it into a new cluster.
+//! this, the run restores each snapshot into a new cluster. Snapshots after a restore of the tested cluster are
+//! left out, because that restore has taken acknowledged writes back.
 //!
 //! The snapshot must contain every write that was acknowledged before it was requested, with the acknowledged
 //! value. Writes that were under way may be missing. Every version in the snapshot must come from a request
@@ -13,9 +14,12 @@ use super::{Checked, line, line_at, listed, sentences, violation, when};
 use crate::facts::{Facts, KeyOp};
 use crate::history::{First, KeyHistory, value_of};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{Entry, Event, Outcome, Verdict, Violation, ViolationCode as Code};
+use vaultquake_model::{Entry, Event, InvariantId, Outcome, Verdict, Violation, ViolationCode as Code};
 
-struct Taken {
+struct Taken<'a> {
+    entry: &'a Entry,
+    /// The part of the journal that is about the restore of this snapshot.
+    restore: &'a [Entry],
     requested_us: u64,
     whole_us: u64,
 }
@@ -29,60 +33,100 @@ struct RestoredKey<'a> {
 }
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts
-        .events()
-        .any(|(_, event)| matches!(event, Event::SnapshotTaken { .. } | Event::SnapshotFailed { .. }))
+    let has_failed = || facts.events().any(|(_, event)| matches!(event, Event::SnapshotFailed { .. }));
+    facts.acknowledged_writes() > 0 && (!snapshots(facts).is_empty() || has_failed())
 }
 
-/// The time from the upload until the restored cluster served requests, if all its data was read.
+/// The longest time from the upload until a restored cluster served requests, if all its data was read.
 pub fn restore_ms(facts: &Facts) -> Option<f64> {
-    facts.events().find_map(|(_, event)| match event {
-        Event::RestoredAll { took_ms, .. } => Some(*took_ms),
+    facts.run.journal.iter().filter_map(served_after_ms).reduce(f64::max)
+}
+
+fn served_after_ms(entry: &Entry) -> Option<f64> {
+    match entry.event {
+        Event::RestoredAll { took_ms, .. } => Some(took_ms),
+        _ => None,
+    }
+}
+
+fn failure(entries: &[Entry]) -> Option<String> {
+    entries.iter().find_map(|entry| match &entry.event {
+        Event::SnapshotFailed { reason } => Some(reason.clone()),
         _ => None,
     })
 }
 
-pub fn check(facts: &Facts) -> Checked {
-    let taken = facts.events().find_map(|(t_ms, event)| match event {
-        Event::SnapshotTaken { asked_ms, .. } => {
-            Some(Taken { requested_us: (asked_ms * 1e3) as u64, whole_us: (t_ms * 1e3).ceil() as u64 })
+/// The run restores its snapshots in the order in which they were taken.
+fn snapshots<'a>(facts: &Facts<'a>) -> Vec<Taken<'a>> {
+    let journal: &'a [Entry] = &facts.run.journal;
+    let is_end =
+        |entry: &Entry| matches!(entry.event, Event::RestoredAll { .. } | Event::SnapshotFailed { .. });
+    let mut restores = journal.split_inclusive(is_end);
+    let mut all: Vec<Taken> = Vec::new();
+    for entry in journal {
+        if let Event::SnapshotTaken { asked_ms, .. } = entry.event {
+            let requested_us = (asked_ms * 1e3) as u64;
+            let whole_us = (entry.t_ms * 1e3).ceil() as u64;
+            all.push(Taken { entry, restore: restores.next().unwrap_or_default(), requested_us, whole_us });
         }
-        _ => None,
+    }
+    let restore_ms = facts.first_restore_ms();
+    all.retain(|taken| taken.entry.t_ms < restore_ms);
+    all
+}
+
+pub fn check(facts: &Facts) -> Checked {
+    let snapshots = snapshots(facts);
+    let failed = failure(&facts.run.journal);
+    let each = snapshots.iter().map(|taken| {
+        let mut found = check_snapshot(facts, taken);
+        found
+            .violations
+            .iter_mut()
+            .filter(|it| !it.evidence.is_empty())
+            .for_each(|it| it.evidence.push(line(taken.entry)));
+        if snapshots.len() > 1 {
+            found.note = format!("the snapshot at {:.1} s: {}", taken.requested_us as f64 / 1e6, found.note);
+        }
+        found
     });
-    let failed = facts.events().find_map(|(_, event)| match event {
-        Event::SnapshotFailed { reason } => Some(reason.clone()),
-        _ => None,
-    });
-    let whole = restore_ms(facts);
-    let Some(taken) = taken else {
+    let Some(all) = each.reduce(Checked::merge) else {
         return Checked::undecided(failed.unwrap_or_else(|| "no snapshot was taken".into()));
     };
-    let (mut checked, mut violations) = compare(facts, &taken);
-    let (values, more) = compare_values(facts, &taken);
+    // A snapshot without a write before it can still contain a wrong value, so it was checked.
+    let is_empty = all.checked == 0 && facts.run.info.scenario.expects(InvariantId::SnapshotEqual.name());
+    let doubts = [
+        failed.unwrap_or_default(),
+        when(is_empty, "no write that was acknowledged before the snapshot could be compared"),
+    ];
+    all.merge(Checked::new(0, doubts, Vec::new()))
+}
+
+fn check_snapshot(facts: &Facts, taken: &Taken) -> Checked {
+    let whole = taken.restore.last().and_then(served_after_ms);
+    let (mut checked, mut violations) = compare(facts, taken);
+    let (values, more) = compare_values(facts, taken);
     checked += values;
     violations.extend(more);
-    let unread = if whole.is_some() { unread_keys(facts, &taken) } else { 0 };
-    let is_whole = whole.is_some() && failed.is_none() && checked > 0 && unread == 0;
+    let unread = if whole.is_some() { unread_keys(facts, taken) } else { 0 };
     let note = sentences([
         whole.map_or_else(String::new, |took_ms| {
             format!("served requests {:.1} s after the upload", took_ms / 1e3)
         }),
-        lost_with_the_cluster(facts, &taken),
-        failed.unwrap_or_default(),
+        lost_with_the_cluster(facts, taken),
         when(whole.is_none(), "the restored data was not read completely"),
         when(
             unread > 0,
             format!("{unread} keys with acknowledged writes were not read from the restored cluster"),
         ),
-        when(checked == 0, "no write that was acknowledged before the snapshot could be compared"),
     ]);
-    let coverage = if is_whole { Verdict::Pass } else { Verdict::Inconclusive };
+    let coverage = if whole.is_some() && unread == 0 { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked, coverage, note, violations }
 }
 
 /// The number of keys that the snapshot must have, and of which nothing is known.
 fn unread_keys(facts: &Facts, taken: &Taken) -> usize {
-    let read = facts.events().filter_map(|(_, event)| match event {
+    let read = taken.restore.iter().filter_map(|entry| match &entry.event {
         Event::Restored { key, .. } | Event::ValueRestored { key, .. } => Some(*key),
         _ => None,
     });
@@ -132,7 +176,7 @@ impl Compared {
     }
 }
 
-impl Taken {
+impl Taken<'_> {
     fn must_have(&self, op: &KeyOp) -> bool {
         op.is_acknowledged_write() && op.done_us < self.requested_us
     }
@@ -148,7 +192,7 @@ impl Taken {
 }
 
 fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
-    let restored = restored(facts);
+    let restored = restored(taken.restore);
     let reused = &facts.survey().reused_versions;
     let Compared { checked, lacking, senders } = Compared::from_facts(facts, |compared, secret| {
         let Some((&key, held)) = restored.get_key_value(&secret.key) else { return };
@@ -211,7 +255,7 @@ fn compare(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
 
 /// The same for KV version 1.
 fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
-    let restored = facts.run.journal.iter().filter_map(|entry| match &entry.event {
+    let restored = taken.restore.iter().filter_map(|entry| match &entry.event {
         Event::ValueRestored { key, digest } => Some((*key, (entry, digest.as_deref()))),
         _ => None,
     });
@@ -247,8 +291,7 @@ fn compare_values(facts: &Facts, taken: &Taken) -> (u64, Vec<Violation>) {
     (checked, violations)
 }
 
-fn restored<'a>(facts: &Facts<'a>) -> BTreeMap<u32, RestoredKey<'a>> {
-    let journal: &'a [Entry] = &facts.run.journal;
+fn restored(journal: &[Entry]) -> BTreeMap<u32, RestoredKey<'_>> {
     let held = journal.iter().filter_map(|entry| match &entry.event {
         Event::Restored { key, current, versions } => {
             let versions = versions.iter().map(|(number, digest)| (*number, digest.as_str())).collect();
@@ -263,9 +306,9 @@ fn restored<'a>(facts: &Facts<'a>) -> BTreeMap<u32, RestoredKey<'a>> {
 mod tests {
     use super::*;
     use crate::invariants::testing::of_version_1;
-    use vaultquake_model::Operation;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::*;
+    use vaultquake_model::{Action, ActionKind, Actor, NodeSelector, Operation, Span};
 
     /// Writes until 5 s. A snapshot is requested at 3 s and complete at 3.2 s. It holds the versions that
     /// `keeps` selects.
@@ -310,6 +353,52 @@ mod tests {
                 found.note
             );
             assert!(found.note.ends_with("s after the snapshot"), "{}", found.note);
+        }
+    }
+
+    /// A second snapshot is requested at 4 s. It holds what was sent before `until_ms`.
+    fn with_second(mut first: SavedRun, until_ms: f64) -> SavedRun {
+        let event = Event::SnapshotTaken { node: node("n1"), asked_ms: 4e3, bytes: 4_000 };
+        let after = first.journal.partition_point(|entry| entry.t_ms < 4_200.0);
+        first.journal.insert(after, Entry { t_ms: 4_200.0, event });
+        let restore = run(|op| until(op, until_ms)).journal.into_iter();
+        first.journal.extend(
+            restore.filter(|it| matches!(it.event, Event::Restored { .. } | Event::RestoredAll { .. })),
+        );
+        first
+    }
+
+    #[test]
+    fn each_snapshot_is_compared_with_the_writes_before_it() {
+        let sound = with_second(run(|op| until(op, 3e3)), 4e3);
+        let (passed, found) = verdict(&sound);
+        assert_eq!((passed, found.checked), (Verdict::Pass, 70), "{found:?}");
+        assert_eq!(verdict(&with_second(run(|op| until(op, 2_800.0)), 4e3)).0, Verdict::Fail);
+        assert_eq!(verdict(&with_second(run(|op| until(op, 3e3)), 3e3)).0, Verdict::Fail);
+        let mut unfinished = sound;
+        unfinished.journal.pop();
+        assert_eq!(verdict(&unfinished).0, Verdict::Inconclusive);
+    }
+
+    #[test]
+    fn a_restore_hides_nothing_about_an_earlier_snapshot_and_explains_a_later_one() {
+        for (first_until_ms, fails) in [(3e3, false), (2_800.0, true)] {
+            let mut run = with_second(run(|op| until(op, first_until_ms)), 3e3);
+            let deed = ActionKind::Restore { name: "first".into() };
+            let at = Span::default();
+            run.info.scenario.actions.push(Action {
+                at,
+                deed,
+                node: NodeSelector::Leader,
+                actor: Actor::Operator,
+                status: None,
+                within: None,
+            });
+            let event = Event::ActionRequested { action: "a1".into(), what: String::new() };
+            run.journal.push(Entry { t_ms: 3_500.0, event });
+            let result = crate::verdict::judge(&run);
+            let row = result.invariants.iter().find(|row| row.id == "snapshot-equal").unwrap();
+            assert_eq!((row.verdict == Verdict::Fail, row.violations.len()), (fails, 2 * usize::from(fails)));
         }
     }
 
@@ -385,6 +474,7 @@ mod tests {
         failed.journal.push(Entry { t_ms: 7e3, event });
         let mut empty = run(|op| until(op, 3e3));
         empty.history.clear();
+        empty.info.scenario.expect = vec!["snapshot-equal".into()];
         empty.journal.retain(|entry| !matches!(entry.event, Event::Restored { .. }));
         for run in [unread, failed, empty, RunBuilder::new().build()] {
             let (verdict, found) = verdict(&run);

@@ -2,9 +2,10 @@
 //! to the journal.
 
 use super::{AGAIN_AFTER, ActionContext, RESPONSE_WITHIN};
-use crate::snapshot::{self, SNAPSHOT};
+use crate::snapshot::{self, SNAPSHOT, Taken};
 use reqwest::Method;
 use serde_json::{Value, json};
+use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 use vaultquake_client::{Body, Client, ClientError, Exchange, Response};
 use vaultquake_cluster::backend::Node;
@@ -125,6 +126,7 @@ impl ActionContext {
                 client.call(Method::POST, &format!("sys/policies/acl/{}", fill(name)), Some(&body)).await
             }
             ActionKind::Snapshot { name } => {
+                let asked_ms = self.context.journal.now_ms();
                 let (response, bytes) =
                     snapshot::save(&client, &self.folder, &format!("taken-{name}")).await?;
                 if !response.is_success() {
@@ -132,6 +134,18 @@ impl ActionContext {
                 }
                 let (damage, bytes) = blocking(move || Ok((look_into(&bytes[..]).err(), bytes))).await?;
                 if damage.is_none() {
+                    if let Some(to_verify) = &self.to_verify
+                        && !self.has_restored.load(Ordering::Relaxed)
+                    {
+                        let taken = Taken::record(
+                            &self.context.journal,
+                            &node.id,
+                            asked_ms,
+                            bytes.clone(),
+                            self.context.keys(),
+                        );
+                        to_verify.lock().unwrap().push(taken);
+                    }
                     self.snapshots.lock().unwrap().insert(name.clone(), bytes);
                 }
                 return Ok((response, damage));
@@ -139,6 +153,7 @@ impl ActionContext {
             ActionKind::Restore { name } => {
                 let taken = self.snapshots.lock().unwrap().get(name).cloned();
                 let bytes = taken.ok_or_else(|| format!("the snapshot `{name}` was not taken"))?;
+                self.has_restored.store(true, Ordering::Relaxed);
                 let body = Body::Bytes(bytes);
                 let upload = Exchange { method: Method::POST, path: SNAPSHOT, headers: &[], body };
                 client.exchange(upload).await.map(|(response, _)| response)

@@ -21,8 +21,10 @@ pub use placeholders::Names;
 
 use crate::fault::FaultContext;
 use crate::redact::Redactor;
+use crate::snapshot::Taken;
 use settings::Held;
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 use vaultquake_cluster::machine::poll_for;
@@ -47,6 +49,10 @@ pub struct ActionContext {
     unsecret: Redactor,
     /// The snapshots that actions took, by their names.
     snapshots: Mutex<BTreeMap<String, Vec<u8>>>,
+    /// The same in their order, for `snapshot-equal`. `None` if the run does not restore them at its end.
+    to_verify: Option<Mutex<Vec<Taken>>>,
+    /// Whether an action has asked for a restore. A later snapshot may lack acknowledged writes.
+    has_restored: AtomicBool,
     settings: tokio::sync::Mutex<Held>,
 }
 
@@ -60,7 +66,27 @@ impl ActionContext {
         let unsecret = Redactor::new(&context.access);
         let snapshots = Mutex::default();
         let settings = tokio::sync::Mutex::default();
-        Self { context, names, programs, folder, unsecret, snapshots, settings }
+        let has_restored = AtomicBool::new(false);
+        Self {
+            context,
+            names,
+            programs,
+            folder,
+            unsecret,
+            snapshots,
+            to_verify: None,
+            has_restored,
+            settings,
+        }
+    }
+
+    /// Records each snapshot in the journal, and keeps it for [`Self::take_snapshots`].
+    pub(crate) fn keeping_snapshots(self) -> Self {
+        Self { to_verify: Some(Mutex::default()), ..self }
+    }
+
+    pub(crate) fn take_snapshots(&self) -> Vec<Taken> {
+        self.to_verify.iter().flat_map(|taken| std::mem::take(&mut *taken.lock().unwrap())).collect()
     }
 
     /// The index of the node that is queried. A busy machine may delay the polls, so a missing one is waited

@@ -1,5 +1,6 @@
 //! Does the actions of a scenario at their times, one after the other, beside the faults.
 
+use super::restore::verifies_snapshots;
 use super::run_context::Run;
 use super::{Progress, RunError, Stop, Testbed};
 use crate::action::{ActionContext, Names, creations, refusal};
@@ -34,7 +35,8 @@ pub(super) fn prepare(scenario: &Scenario, testbed: &Testbed) -> Result<(), RunE
 pub(super) fn acting(run: &Run, context: Arc<FaultContext>, programs: Option<ProgramPlan>) -> ActionContext {
     let tenant = context.access.tenants.first().map(|tenant| tenant.tenant_id.clone());
     let names = names(&run.request.scenario, run.testbed, tenant);
-    ActionContext::new(context, names, programs, run.folder.clone())
+    let acting = ActionContext::new(context, names, programs, run.folder.clone());
+    if verifies_snapshots(run) { acting.keeping_snapshots() } else { acting }
 }
 
 /// Returns when the last action is over, or when the run is stopped.

@@ -6,11 +6,11 @@
 //!   checked.
 //! * **An upgrade begins with a snapshot.** It is checked against its own list of digests. Without it no node
 //!   is replaced.
-//! * **A snapshot is verified by a restore.** `snapshot-equal` takes it from the active node under load,
-//!   after the faults. The same backend restores it into a new cluster, which opens with the keys of the
-//!   first one. Every write that was acknowledged before the snapshot was requested must be there. Writes
-//!   that were in flight may be there, and nothing else. An attached cluster gives no place to restore into,
-//!   so the row is inconclusive.
+//! * **A snapshot is verified by a restore.** `snapshot-equal` judges the snapshots of the timeline. If there
+//!   are none, it takes one from the active node under load, after the faults. The same backend restores each
+//!   into a new cluster, which opens with the keys of the first one. Every write that was acknowledged before
+//!   the snapshot was requested must be there. Writes that were in flight may be there, and nothing else. An
+//!   attached cluster gives no place to restore into, so the check is inconclusive if it is expected.
 //! * **The first cluster ends before the restored one is queried.** A Vault node that was restored from a
 //!   snapshot forwards requests to the leader that the snapshot names, until its own cluster has one.
 //! * **`Front` puts a test's proxies in front of the nodes.** Tests plant bugs in this way, also where no

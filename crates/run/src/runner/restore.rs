@@ -1,5 +1,5 @@
-//! Takes a snapshot under load, restores it into a new cluster and reads the data there. The new cluster has
-//! one node, or as many as the first one, as after its total loss.
+//! Restores each snapshot that was taken under load into a new cluster, and reads the data there. The new
+//! cluster has one node, or as many as the first one, as after its total loss.
 //!
 //! With auto-unseal it uses the KMS of the first cluster, and on hosts also the same files, because only the
 //! same seal opens the snapshot.
@@ -9,11 +9,12 @@ use super::origin::Preparation;
 use super::replicas::Replicas;
 use super::run_context::Run;
 use super::run_error::setup_failed;
+use super::slow_steps::named;
 use super::{BackendChoice, RunError, Testbed};
 use crate::fault::FaultContext;
 use crate::observe::{self, Listed, ReadSource};
 use crate::site::Account;
-use crate::snapshot;
+use crate::snapshot::{self, Taken};
 use std::time::{Duration, Instant};
 use vaultquake_client::{Client, ClientError, LoadClient, wait_until};
 use vaultquake_cluster::backend::{Credentials, Node, Signal};
@@ -23,13 +24,28 @@ use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Event, RestoreInto, Scenario, bail};
+use vaultquake_model::{Event, FaultKind, InvariantId, RestoreInto, Scenario, bail};
 
 /// After a restore the server seals itself. It is unsealed with the keys of the snapshot and then elects
 /// itself.
 const SERVES_WITHIN: Duration = Duration::from_secs(60);
 const POLL_EVERY: Duration = Duration::from_millis(100);
 const LEADER_WITHIN: Duration = Duration::from_secs(15);
+pub(super) const SNAPSHOT_EQUAL: &str = InvariantId::SnapshotEqual.name();
+
+/// Whether the snapshots that actions take are restored at the end. Unless the scenario expects that, it is
+/// done if the load writes secrets and a new cluster can open the snapshot.
+pub(super) fn verifies_snapshots(run: &Run) -> bool {
+    let scenario = &run.request.scenario;
+    let is_own_cluster =
+        !run.testbed.is_attached() && !scenario.deployment.from_snapshot && !run.is_rehearsal();
+    let keeps_seal =
+        !scenario.has_fault(FaultKind::MigrateSeal) && !scenario.has_fault(FaultKind::ForceRestore);
+    let writes = scenario.load.iter().any(|load| load.workload.stores_a_version());
+    // A snapshot contains the address of an audit collector, which the new cluster does not have.
+    scenario.expects(SNAPSHOT_EQUAL)
+        || is_own_cluster && keeps_seal && writes && !scenario.blueprint.has_collector()
+}
 
 /// Returns the active node, and an operator's client of it.
 pub(super) async fn operator_of_leader(faults: &FaultContext) -> Result<(&Node, Client)> {
@@ -39,8 +55,9 @@ pub(super) async fn operator_of_leader(faults: &FaultContext) -> Result<(&Node, 
     Ok((node, Client::new(&node.endpoint)?.with_token(&faults.access.root_token)))
 }
 
-/// Takes the snapshot for `snapshot-equal`. Returns `None` if that failed; the journal has the reason.
-pub(super) async fn take_snapshot(faults: &FaultContext, folder: &RunFolder) -> Option<Vec<u8>> {
+/// Takes a snapshot for a run whose timeline took none. Returns `None` if that failed; the journal has the
+/// reason.
+pub(super) async fn take_snapshot(faults: &FaultContext, folder: &RunFolder) -> Option<Taken> {
     let journal = &faults.journal;
     let take = async {
         let (node, operator) = operator_of_leader(faults).await?;
@@ -49,25 +66,43 @@ pub(super) async fn take_snapshot(faults: &FaultContext, folder: &RunFolder) -> 
         if !response.is_success() {
             bail!("{} answered {} to a snapshot: {}", node.id, response.status, response.errors());
         }
-        let node = node.id.clone();
-        journal.write(Event::SnapshotTaken { node, asked_ms, bytes: snapshot.len() as u64 });
-        Ok(snapshot)
+        Ok(Taken::record(journal, &node.id, asked_ms, snapshot, faults.keys()))
     };
     take.await.map_err(|reason| journal.write(Event::SnapshotFailed { reason })).ok()
 }
 
-pub(super) struct Restoring<'a> {
-    pub run: &'a Run<'a>,
+/// Writes either `RestoredAll` or `SnapshotFailed` for each snapshot, unless the run is stopped.
+pub(super) async fn restore_each(
+    run: &Run<'_>,
+    snapshots: Vec<Taken>,
+    keys: &Keyspace,
+    written: &[u32],
+) -> Result<(), RunError> {
+    let count = snapshots.len();
+    for (number, Taken { bytes, access }) in (1..).zip(snapshots).take_while(|_| !run.stop.is_asked()) {
+        let is_last = number == count;
+        let folder = if is_last { "restored".to_owned() } else { format!("restored-{number}") };
+        let restoring = Restoring { run, access: &access, keys, written, is_last };
+        let doing = format!("restoring snapshot {number} of {count}");
+        named(run.progress.as_ref(), &doing, restoring.run(&folder, bytes)).await?;
+    }
+    Ok(())
+}
+
+struct Restoring<'a> {
+    run: &'a Run<'a>,
     /// The keys of the first cluster. After the restore they unseal the new one.
-    pub access: &'a Credentials,
-    pub keys: &'a Keyspace,
-    pub written: &'a [u32],
+    access: &'a Credentials,
+    keys: &'a Keyspace,
+    written: &'a [u32],
+    /// `node-agreement` judges one comparison, which is that of the last restored cluster.
+    is_last: bool,
 }
 
 impl Restoring<'_> {
-    /// Starts a cluster, restores the snapshot into it, reads every key and ends the cluster. Errors are
-    /// written to the journal.
-    pub async fn run(&self, snapshot: Vec<u8>) -> Result<(), RunError> {
+    /// Starts a cluster in the private folder `name`, restores the snapshot into it, reads every key and ends
+    /// the cluster. Errors are written to the journal.
+    async fn run(&self, name: &str, snapshot: Vec<u8>) -> Result<(), RunError> {
         let Run { request, folder, stop, .. } = *self.run;
         if let BackendChoice::Attach { .. } = request.backend {
             let reason = "an attached cluster has no separate server to restore the snapshot to, and its own \
@@ -75,7 +110,7 @@ impl Restoring<'_> {
             self.run.journal.write(Event::SnapshotFailed { reason: reason.into() });
             return Ok(());
         }
-        let folder = RunFolder::make(folder.private().join("restored")).map_err(setup_failed)?;
+        let folder = RunFolder::make(folder.private().join(name)).map_err(setup_failed)?;
         let _lock = FileLock::try_acquire(&folder.lock()).map_err(setup_failed)?;
         let run_id = random_run_id();
         let backend = request.backend.after_upgrades();
@@ -149,8 +184,10 @@ impl Restoring<'_> {
         let token = &self.access.root_token;
         let holder = ReadSource { node: &node.id, wire: &load_client };
         observe::read_restored(self.keys, self.written, holder, token, self.run.journal).await?;
-        self.run.journal.write(Event::RestoredAll { keys: self.written.len() as u32, took_ms });
-        if self.run.request.scenario.expects(NODE_AGREEMENT) && testbed.cluster.nodes().len() > 1 {
+        if self.is_last
+            && self.run.request.scenario.expects(NODE_AGREEMENT)
+            && testbed.cluster.nodes().len() > 1
+        {
             // Writes that came after the snapshot are missing in the restored lists, so the lists are not
             // checked.
             let nodes = testbed.cluster.nodes();
@@ -158,6 +195,7 @@ impl Restoring<'_> {
             let compared = observe::compare_nodes(nodes, token, &listed, self.run.journal).await;
             compared.context("the restored nodes could not be compared")?;
         }
+        self.run.journal.write(Event::RestoredAll { keys: self.written.len() as u32, took_ms });
         Ok(())
     }
 

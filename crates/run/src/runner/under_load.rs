@@ -10,7 +10,7 @@ use super::pre_upgrade_snapshot::snapshot_first;
 use super::recovery::{hold, join_watchers, record_redundancy, wait_under_load};
 use super::remote_runners::remote_runners;
 use super::request_loads::{self, Presets};
-use super::restore::{Restoring, take_snapshot};
+use super::restore::{SNAPSHOT_EQUAL, restore_each, take_snapshot};
 use super::run_context::Run;
 use super::run_error::setup_failed;
 use super::seal_setup::{in_memory_key_store, keep_in, remember_in};
@@ -22,6 +22,7 @@ use crate::action::ActionContext;
 use crate::client_path::{ClientEnvironment, Recorded, RunningPath};
 use crate::fault::{BACK_WITHIN, DamageChecks, FaultContext, KeepKeys};
 use crate::observe::{self, Configuration, Observers};
+use crate::snapshot::Taken;
 use crate::snapshot_copy::Playlist;
 use rand::RngExt;
 use std::sync::Arc;
@@ -32,11 +33,10 @@ use vaultquake_cluster::services::Database;
 use vaultquake_cluster::tasks::spawn;
 use vaultquake_load::{Keyspace, LoadEngine, LoadPlan, Mounts, RunningLoad};
 use vaultquake_model::error::Result;
-use vaultquake_model::{Event, FaultKind, InvariantId, Phase, ProbeWhen, Step, Versions};
+use vaultquake_model::{Event, FaultKind, Phase, ProbeWhen, Step, Versions};
 
 /// How long a cluster may be without a leader before the load.
 const LED_WITHIN: Duration = Duration::from_secs(60);
-const SNAPSHOT_EQUAL: &str = InvariantId::SnapshotEqual.name();
 
 /// A load that is ready to start.
 struct Prepared {
@@ -109,7 +109,7 @@ impl Run<'_> {
             self.inject_faults(&faults, &engine, &acting, &path, &steps, long_run).await;
             self.recover(&faults, &engine, &acting, &path.recorded).await
         });
-        let snapshot = faults.with_probes(phases).await;
+        let snapshots = faults.with_probes(phases).await;
         path.finish(scenario.recovery.within.0, stop.asked(), journal).await;
         if let Some(distances) = &distances
             && let Some(Err(error)) =
@@ -154,11 +154,11 @@ impl Run<'_> {
         if let Some(housekeeping) = housekeeping {
             let _ = self.removed.set(housekeeping.finish(journal).await);
         }
-        let Some(snapshot) = snapshot else { return Ok(()) };
+        if snapshots.is_empty() {
+            return Ok(());
+        }
         testbed.end_nodes().await?;
-        let access = &faults.keys();
-        let written = &engine.written_keys();
-        Restoring { run: self, access, keys: &engine.keys, written }.run(snapshot).await
+        restore_each(self, snapshots, &engine.keys, &engine.written_keys()).await
     }
 
     /// Returns the timeline as it will run.
@@ -462,14 +462,14 @@ impl Run<'_> {
         }
     }
 
-    /// Waits until the cluster has recovered. Returns the snapshot that `snapshot-equal` needs.
+    /// Waits until the cluster has recovered. Returns the snapshots that `snapshot-equal` judges.
     async fn recover(
         &self,
         faults: &Arc<FaultContext>,
         engine: &Arc<LoadEngine>,
         acting: &ActionContext,
         recorded: &Recorded,
-    ) -> Option<Vec<u8>> {
+    ) -> Vec<Taken> {
         let Self { request, folder, stop, .. } = *self;
         let scenario = &request.scenario;
         let view = &faults.view;
@@ -480,9 +480,9 @@ impl Run<'_> {
         }
         let has_recovered = record_redundancy(scenario, faults, stop).await;
         actions::ask(acting, &scenario.own_expectations, false, stop).await;
-        let mut snapshot = None;
-        if scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
-            snapshot = take_snapshot(faults, folder).await;
+        let mut snapshots = acting.take_snapshots();
+        if snapshots.is_empty() && scenario.expects(SNAPSHOT_EQUAL) && !stop.is_asked() {
+            snapshots.extend(take_snapshot(faults, folder).await);
         }
         hold(scenario, faults, engine, recorded, stop).await;
         // Others wait for the place of a run that has missed its limit anyway.
@@ -491,7 +491,7 @@ impl Run<'_> {
         }
         join_watchers(faults, stop).await;
         actions::ask(acting, &scenario.own_expectations, true, stop).await;
-        snapshot
+        snapshots
     }
 }
 
