@@ -53,7 +53,7 @@ use history_to_steps::History;
 use kv1_register::{Access, Clash, clash, settle};
 use pieces::{Piece, Pieces, explain_foreign_value};
 use repeated_writes::Retry;
-use vaultquake_model::{Verdict, Violation, ViolationCode as Code};
+use vaultquake_model::{InvariantId, Verdict, Violation, ViolationCode as Code};
 use version_origins::Contradiction;
 
 /// More operations would not help a reader.
@@ -210,12 +210,10 @@ pub(super) fn conclude(facts: &Facts, found: Vec<KeyFindings>) -> Checked {
             ),
         ),
     ]);
-    let enough = history.observations > 0
-        && !missed_the_faults
-        && history.writes > 0
-        && gave_up == 0
-        && unclear == 0
-        && retries.is_empty();
+    // Unless the scenario expects this check, it is about the requests that happened to reach the leader.
+    let is_as_expected = !facts.run.info.scenario.expects(InvariantId::Linearizable.name())
+        || history.observations > 0 && !missed_the_faults && retries.is_empty();
+    let enough = is_as_expected && history.writes > 0 && gave_up == 0 && unclear == 0;
     let coverage = if enough { Verdict::Pass } else { Verdict::Inconclusive };
     Checked { checked: history.observations + history.writes, coverage, note, violations }
 }

@@ -205,6 +205,7 @@ mod tests {
         ops.sort_by_key(|op| op.done_us);
         let mut run = run_of(ops);
         run.info.scenario.deployment.client_path.clients.push(running_client("agent"));
+        run.info.scenario.expect.push("linearizable".into());
         let (verdict, found) = verdict(check, &run);
         assert!(verdict == expected && format!("{found:?}").contains(words), "{found:?}");
     }

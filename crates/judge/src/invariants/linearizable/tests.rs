@@ -12,7 +12,16 @@ use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, Operation, Outcome, Workload};
 
 fn verdict(run: &SavedRun) -> (Verdict, Checked) {
-    crate::invariants::testing::verdict(check, run)
+    let mut run = run.clone();
+    run.info.scenario.expect.push("linearizable".into());
+    crate::invariants::testing::verdict(check, &run)
+}
+
+#[test]
+fn reads_of_the_leader_are_needed_only_if_the_check_is_expected() {
+    let run = run_of(vec![write(1, 10, 20), via("n2", read(1, 30, 31))]);
+    assert_eq!(check(&Facts::of(&run)).coverage, Verdict::Pass);
+    assert_eq!(verdict(&run).0, Verdict::Inconclusive);
 }
 
 /// The summary of the only violation, and the operations that prove it.
