@@ -5,7 +5,7 @@ summary: >-
 blueprint: kv1
 load:
   - { workload: kv1.read, route: leader, rate: 100/s }
-  # Followers answer reads themselves. This is shown as staleness and does not affect the verdict.
+  # Followers answer reads themselves. `session` measures how far they are behind, and allows 5 s.
   - { workload: kv1.read, route: standby, rate: 50/s }
   # Each secret is written about once, so that no value is replaced before it is read back.
   - { workload: kv1.write, route: leader, rate: 20/s }

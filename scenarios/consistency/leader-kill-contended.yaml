@@ -8,7 +8,7 @@ load:
   - { workload: kv2.read, route: leader, rate: 100/s, arrivals: poisson }
   - { workload: kv2.write, route: leader, rate: 30/s, arrivals: poisson }
   - { workload: kv2.cas, route: leader, rate: 40/s, arrivals: poisson }
-  # Followers answer reads themselves. This is shown as staleness and does not affect the verdict.
+  # Followers answer reads themselves. `session` measures how far they are behind, and allows 5 s.
   - { workload: kv2.read, route: standby, rate: 50/s, arrivals: poisson }
 # Few enough secrets that writes of the same secret overlap.
 keys: 4

@@ -11,7 +11,7 @@ load:
   - { workload: kv2.read, route: leader, rate: 8/s, arrivals: poisson }
   - { workload: kv2.write, route: leader, rate: 10/s, arrivals: poisson }
   - { workload: kv2.cas, route: leader, rate: 10/s, arrivals: poisson }
-  # Followers answer reads themselves. This is shown as staleness and does not affect the verdict.
+  # Followers answer reads themselves. `session` measures how far they are behind, and allows 5 s.
   - { workload: kv2.read, route: any, rate: 6/s, arrivals: poisson }
   - { workload: kv2.write, route: any, rate: 5/s, arrivals: poisson }
 # Few enough secrets that writes of the same secret overlap.

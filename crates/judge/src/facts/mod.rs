@@ -48,6 +48,7 @@ mod quiet_periods;
 mod ramp;
 mod redundancy;
 mod removed_members;
+mod replication_delays;
 mod restores;
 mod retries;
 mod roles;
@@ -96,6 +97,7 @@ pub(crate) use secrets::ReusedVersions;
 pub(crate) use spans::Spans;
 pub use stale_reads::stale_reads;
 pub use stale_sessions::{Anomaly, Staleness};
+pub(crate) use stale_sessions::{Stale, StalenessLimits};
 pub use version_order::{Age, age_of};
 pub(crate) use waiting::Waiting;
 
@@ -155,6 +157,7 @@ pub struct Facts<'a> {
     leadership: Leadership,
     voters: Vec<voters::Voters<'a>>,
     survey: OnceLock<secrets::Survey>,
+    replication_delays: OnceLock<replication_delays::ReplicationDelays>,
     pub(crate) growth: OnceLock<Assessment>,
 }
 
@@ -200,6 +203,7 @@ impl<'a> Facts<'a> {
             index,
             voters,
             survey: OnceLock::new(),
+            replication_delays: OnceLock::new(),
             growth: OnceLock::new(),
         };
         facts.down_nodes = down_nodes::down_nodes(&facts);

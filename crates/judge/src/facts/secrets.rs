@@ -48,15 +48,17 @@ impl Facts<'_> {
                 .by_secret(|accumulated, secret| add(accumulated, secret, &survey.reused_versions));
         }
         let cuts = Cuts::from_facts(self);
-        let bound = self.staleness_bound();
+        let limits = self.staleness_limits();
         let found = self.history().by_secret(|(survey, accumulated): &mut (Survey, T), secret| {
             let Survey { reused_versions, staleness, lacking } = survey;
             find_reused_versions(secret, reused_versions);
             let reads = stale_sessions::find(secret, |anomaly| {
-                if let Anomaly::Stale(stale) = &anomaly {
+                if let Anomaly::Stale(stale) = &anomaly
+                    && !stale.read.is_remote()
+                {
                     lacking.add(self, &cuts, stale);
                 }
-                staleness.add(secret.key, anomaly, bound);
+                staleness.add(self, secret.key, anomaly, limits);
             });
             staleness.reads += reads;
             add(accumulated, secret, reused_versions);

@@ -4,14 +4,19 @@
 //! A client is one of the logical clients of the load (`Operation::client`). It sends each request after the
 //! response to the one before. The age of a response is the time between the first acknowledgement of a newer
 //! version and the sending of the read. The real age can only be higher, because both times are measured at
-//! the clients.
+//! the clients. The clock of a remote runner is not exact, so its reads get their lowest possible age. They
+//! can exceed the limit, but are left out of the statistics.
 
 use super::version_order::{Age, VersionedOp, age_of, ages_of_values};
-use super::{Facts, KeyOp, Latencies};
+use super::{Facts, KeyOp, Latencies, RoleTrack};
 use crate::history::{First, KeyHistory};
 use foldhash::HashMap;
 use std::cmp::Reverse;
-use vaultquake_model::{Bound, ObjectiveId, Workload};
+use vaultquake_model::{Bound, InvariantId, ObjectiveId, Workload};
+
+/// How old the response of a standby may be, unless the objective `staleness` sets a limit. A healthy standby
+/// is some milliseconds behind.
+pub(super) const DEFAULT_LIMIT_MS: f64 = 5_000.0;
 
 /// A read whose response was already stale when the read was sent.
 #[derive(Clone, Copy)]
@@ -27,7 +32,7 @@ pub struct Stale {
 
 impl Stale {
     pub fn by_us(&self) -> u64 {
-        self.read.sent_us - self.newer.done_us
+        self.read.earliest_sent_us() - self.newer.done_us
     }
 }
 
@@ -92,19 +97,20 @@ fn find_among(
     let mut known = 0;
     for &(age, op) in &operations[judged..] {
         let is_read = !op.op.stores_a_version();
-        reads += u64::from(is_read & !op.is_by_leader());
-        if writes.is_up_to_date(age, op.sent_us, &mut known) {
+        reads += u64::from(is_read & !op.is_by_leader() & !op.is_remote());
+        let sent_us = op.earliest_sent_us();
+        if writes.is_up_to_date(age, sent_us, &mut known) {
             continue;
         }
-        let Some(&newer) = writes.before(age, op.sent_us) else { continue };
-        let missed = op.client().and_then(|client| {
+        let Some(&newer) = writes.before(age, sent_us) else { continue };
+        let missed = op.client().filter(|_| !op.is_remote()).and_then(|client| {
             let newer = by_session.entry((client, is_read)).or_insert_with(|| {
                 let by_client = by_client.get_or_insert_with(|| group_by_client(operations));
                 Newer::new(
                     by_client[&Some(client)].iter().copied().filter(|it| is_read || is_write(it)).collect(),
                 )
             });
-            newer.before(age, op.sent_us).copied()
+            newer.before(age, sent_us).copied()
         });
         if is_read {
             take(Anomaly::Stale(Stale { read: *op, newer, missed, versions: writes.lacking(age, op) }));
@@ -117,7 +123,8 @@ fn find_among(
 
 fn group_by_client<'k>(operations: &[VersionedOp<'k>]) -> HashMap<Option<u16>, Vec<VersionedOp<'k>>> {
     let mut by_client: HashMap<_, Vec<_>> = HashMap::default();
-    operations.iter().for_each(|it| by_client.entry(it.1.client()).or_default().push(*it));
+    let local = operations.iter().filter(|(_, op)| !op.is_remote());
+    local.for_each(|it| by_client.entry(it.1.client()).or_default().push(*it));
     by_client
 }
 
@@ -131,23 +138,57 @@ pub struct Staleness {
     pub noticed: u64,
     pub(super) own_writes: u64,
     pub oldest: Option<Stale>,
-    /// The stale reads that a client noticed and that break the promise, the oldest first.
-    pub beyond: First<(Reverse<u64>, u64), Stale>,
+    /// The reads that exceed a limit, the oldest first. Those that a fault can have delayed come last, so that
+    /// they cannot push the others off the list.
+    pub beyond: First<(bool, Reverse<u64>, u64), Stale>,
     /// By key, and by the place of the later write.
     pub backwards: First<(u32, u32), [KeyOp; 2]>,
 }
 
-impl Facts<'_> {
-    /// How stale a document allows a response to be.
-    pub(crate) fn staleness_bound(&self) -> Option<Bound> {
-        let scenario = &self.run.info.scenario;
-        let promised = scenario.blueprint.objective(ObjectiveId::Staleness).map(|objective| objective.target);
-        let is_expected = scenario.expects(vaultquake_model::InvariantId::Session.name());
-        promised.or_else(|| if is_expected { "<= 0 ms".parse().ok() } else { None })
+/// How stale a response may be.
+#[derive(Clone, Copy)]
+pub(crate) struct StalenessLimits {
+    pub of_any_read: Bound,
+    is_default: bool,
+    /// For a response that is older than what its client has written or read before, if the scenario or the
+    /// blueprint limits that.
+    pub of_noticed_read: Option<Bound>,
+}
+
+impl StalenessLimits {
+    /// The default limit is the time in which a standby catches up with its leader, so it needs a leader.
+    fn are_exceeded_by(&self, facts: &Facts, stale: &Stale) -> bool {
+        let has_had_leader = || {
+            let t_ms = stale.read.earliest_sent_us() as f64 / 1e3;
+            let mut terms = facts.roles.iter().flat_map(RoleTrack::may_be_active).peekable();
+            terms.peek().is_none()
+                || terms.any(|(from_ms, until_ms)| (from_ms + DEFAULT_LIMIT_MS..=until_ms).contains(&t_ms))
+        };
+        !holds(&self.of_any_read, stale.by_us()) && (!self.is_default || has_had_leader())
+            || self.exceeded_by_noticed(stale).is_some()
+    }
+
+    /// The limit for noticed reads, if this is one and exceeds it.
+    pub fn exceeded_by_noticed(&self, stale: &Stale) -> Option<Bound> {
+        self.of_noticed_read.filter(|limit| stale.missed.is_some() && !holds(limit, stale.by_us()))
     }
 }
 
-fn holds(bound: &Bound, us: u64) -> bool {
+impl Facts<'_> {
+    pub(crate) fn staleness_limits(&self) -> StalenessLimits {
+        let scenario = &self.run.info.scenario;
+        let target = scenario.blueprint.objective(ObjectiveId::Staleness).map(|objective| objective.target);
+        let limit = |text: &str| text.parse::<Bound>().expect("it is a valid limit");
+        let is_expected = scenario.expects(InvariantId::Session.name());
+        StalenessLimits {
+            of_any_read: target.unwrap_or_else(|| limit(&format!("<= {} s", DEFAULT_LIMIT_MS / 1e3))),
+            is_default: target.is_none(),
+            of_noticed_read: target.or_else(|| if is_expected { Some(limit("<= 0 ms")) } else { None }),
+        }
+    }
+}
+
+pub(super) fn holds(bound: &Bound, us: u64) -> bool {
     bound.holds(us as f64 / (1e3 * bound.unit.as_ms().unwrap_or(1.0)))
 }
 
@@ -156,15 +197,21 @@ fn older(one: Option<Stale>, other: Option<Stale>) -> Option<Stale> {
 }
 
 impl Staleness {
-    pub(super) fn add(&mut self, key: u32, anomaly: Anomaly, bound: Option<Bound>) {
+    pub(super) fn add(&mut self, facts: &Facts, key: u32, anomaly: Anomaly, limits: StalenessLimits) {
         match anomaly {
             Anomaly::Backwards(writes) => self.backwards.push((key, writes[1].at), writes),
-            Anomaly::Stale(stale) if stale.read.is_by_leader() => {}
+            // `linearizable` judges the values that the leader returns, but not its metadata.
+            Anomaly::Stale(stale) if stale.read.is_by_leader() && stale.read.op.reads_a_secret() => {}
             Anomaly::Stale(stale) => {
-                self.count(stale.by_us(), stale.missed.map(|op| op.op));
-                self.oldest = older(self.oldest, Some(stale));
-                if stale.missed.is_some() && bound.is_some_and(|bound| !holds(&bound, stale.by_us())) {
-                    self.beyond.push((Reverse(stale.by_us()), stale.read.id), stale);
+                let read = &stale.read;
+                if !read.is_remote() && !read.is_by_leader() {
+                    self.count(stale.by_us(), stale.missed.map(|op| op.op));
+                    self.oldest = older(self.oldest, Some(stale));
+                }
+                if limits.are_exceeded_by(facts, &stale) {
+                    let node = facts.history().shape(read).node.as_ref();
+                    let is_in_fault = facts.fault_that_delayed(node, read).is_some();
+                    self.beyond.push((is_in_fault, Reverse(stale.by_us()), read.id), stale);
                 }
             }
         }

@@ -26,22 +26,18 @@ impl Age {
 
     /// `None` for a value that no recorded request sent.
     pub(crate) fn of_value(value: &SentValue) -> Option<Self> {
-        Some(Self { from: value.write?.sent_us, until: value.shown_us })
+        Some(Self { from: value.write?.earliest_sent_us(), until: value.shown_us })
     }
 }
 
 /// An operation and the place of the state that it stored or found.
 pub type VersionedOp<'a> = (Age, &'a KeyOp);
 
-/// The place of what an operation stored or found. `None` if its response does not show it, or if its
-/// times are from the clock of a remote runner.
+/// The place of what an operation stored or found. `None` if its response does not show it.
 #[inline(always)]
 pub fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> Option<Age> {
-    if op.is_remote() {
-        return None;
-    }
     // Without a branch between reads and writes, which no processor can predict.
-    let reads = op.op.reads_a_secret();
+    let reads = op.reads_value_or_metadata();
     if op.error == Some(ErrorKind::NotFound) && reads {
         return Some(NOTHING);
     }
@@ -57,7 +53,8 @@ pub fn age_of(op: &KeyOp, of_value: impl FnOnce(u64) -> Option<Age>) -> Option<A
 /// Knows the place of each value that the operations of a chunk have.
 pub(super) fn ages_of_values(chunk: &Chunk) -> impl Fn(u64) -> Option<Age> {
     let is_of_version_1 = |op: &&KeyOp| op.op.kv_version() == Some(1);
-    let unseen = |write: &KeyOp| Some((write.sent_value()?, Age { from: write.sent_us, until: u64::MAX }));
+    let unseen =
+        |write: &KeyOp| Some((write.sent_value()?, Age { from: write.earliest_sent_us(), until: u64::MAX }));
     let mut ages: HashMap<u64, Age> =
         chunk.writes.iter().copied().filter(is_of_version_1).filter_map(unseen).collect();
     let showing = if ages.is_empty() { &[] } else { chunk.ops };

@@ -31,6 +31,10 @@ impl<K: Ord, T> First<K, T> {
         }
     }
 
+    pub fn is_empty(&self) -> bool {
+        self.items.is_empty()
+    }
+
     pub fn merge(mut self, other: Self) -> Self {
         self.limit = self.limit.max(other.limit);
         self.omitted += other.omitted;

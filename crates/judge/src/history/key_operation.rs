@@ -141,7 +141,7 @@ impl KeyOp {
         self.flags & REMOTE != 0
     }
 
-    fn clock_error_us(&self) -> u64 {
+    pub(crate) fn clock_error_us(&self) -> u64 {
         u64::from(self.is_remote()) * REMOTE_CLOCK_ERROR_US
     }
 

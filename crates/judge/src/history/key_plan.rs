@@ -34,10 +34,10 @@ impl Future {
             _ => u64::MAX,
         };
         let age = match op.op.kv_version() {
-            _ if op.error == Some(ErrorKind::NotFound) && op.op.reads_a_secret() => 0,
+            _ if op.error == Some(ErrorKind::NotFound) && op.reads_value_or_metadata() => 0,
             // A value that other chunks have too may be older.
             Some(1) => op.done_us,
-            _ if op.op.reads_a_secret() || op.op.stores_a_version() => version,
+            _ if op.reads_value_or_metadata() || op.op.stores_a_version() => version,
             _ => u64::MAX,
         };
         let acknowledged_version = if op.op.stores_a_version() { version } else { u64::MAX };
