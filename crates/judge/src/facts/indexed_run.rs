@@ -3,7 +3,7 @@
 use super::logged_errors::{CATALOGUE_CONFLICT, NOT_SERVING};
 use super::polls::{HealthChecks, ShortJournal};
 use super::stalls::Stalls;
-use super::{Facts, Leadership, roles};
+use super::{Facts, Leadership, faults, roles};
 use crate::history::{Context, History, Sizes};
 use std::sync::Arc;
 use vaultquake_model::record::{RunSource, SavedRun};
@@ -16,20 +16,23 @@ pub(super) struct Index {
     pub stalls: Stalls,
 }
 
-fn with_context<T>(run: &SavedRun, sizes: Sizes, read: impl FnOnce(&Context) -> T) -> T {
-    let leadership = Leadership::of_roles(&roles::tracks(run));
+fn with_context<T>(
+    run: &SavedRun,
+    health: &HealthChecks,
+    sizes: Sizes,
+    read: impl FnOnce(&Context) -> T,
+) -> T {
+    let leadership = Leadership::of_roles(&roles::tracks(run, &faults::faults(run), health));
     let is_audited = run.journal.iter().any(|entry| matches!(entry.event, Event::AuditRead(_)));
     read(&Context { info: &run.info, terms: &leadership.terms, is_audited, sizes })
 }
 
 impl Index {
     pub fn from_run(run: &SavedRun, sizes: Sizes) -> Arc<Self> {
-        let history = with_context(run, sizes, |context| History::from_operations(&run.history, context));
-        Arc::new(Self {
-            history,
-            health: HealthChecks::from_journal(&run.journal),
-            stalls: Stalls::from_journal(&run.journal),
-        })
+        let health = HealthChecks::from_journal(&run.journal);
+        let history =
+            with_context(run, &health, sizes, |context| History::from_operations(&run.history, context));
+        Arc::new(Self { history, health, stalls: Stalls::from_journal(&run.journal) })
     }
 }
 
@@ -52,8 +55,9 @@ impl IndexedRun {
         let file = source.history;
         let mut run =
             SavedRun { info: source.info, journal: journal.entries, history: Vec::new(), damage, logs };
-        let (history, damage) =
-            with_context(&run, sizes, |context| History::read(file, scratch, context, progress));
+        let (history, damage) = with_context(&run, &journal.health, sizes, |context| {
+            History::read(file, scratch, context, progress)
+        });
         run.damage.extend(damage);
         Self { run, index: Arc::new(Index { history, health: journal.health, stalls: journal.stalls }) }
     }

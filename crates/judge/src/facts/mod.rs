@@ -173,7 +173,7 @@ impl<'a> Facts<'a> {
     fn new(run: &'a SavedRun, index: Arc<Index>) -> Self {
         let end_ms = end_ms(run, &index);
         let faults = faults::faults(run);
-        let roles = roles::tracks(run);
+        let roles = roles::tracks(run, &faults, &index.health);
         let voters = voters::Voters::from_run(run);
         let (redundancy, settled) = Redundancy::with_and_without_dead(run, &faults, &voters);
         let loads = history_by_load::loads(run);

@@ -170,7 +170,7 @@ pub(crate) fn slow_control_probe(
     if bad_ms > covered_ms * CONTAMINATED_SHARE_MAX {
         Some(format!(
             "this machine was too busy to judge latency: in {:.0} of {:.0} seconds the control probe, which \
-             uses no server, was itself slower than the objective; {}",
+             uses no server, was itself slower than {objective_ms} ms; {}",
             bad_ms / 1e3,
             covered_ms / 1e3,
             cpu(facts, start_ms, end_ms)

@@ -11,12 +11,16 @@ use crate::objectives::{
 };
 use vaultquake_model::{
     AlertRow, Bound, Criterion, ErrorKind, FaultKind, LevelFigure, ObjectiveId, ObjectiveRow, Operation,
-    Phase, Role, ServiceLevel, Unit, Violation, ViolationCode as Code, WrongSetting, needs_the_whole_machine,
+    Phase, Role, ServiceLevel, Unit, Violation, ViolationCode as Code, Workload, WrongSetting,
+    needs_the_whole_machine,
 };
 
 /// A request wakes about so many threads one after the other. Each can be as late as the timer of the control
 /// probe.
 const WAKE_UPS_PER_REQUEST: f64 = 4.0;
+/// A write also waits until the leader and a follower have each stored it, synced their disk and responded,
+/// and until the leader has applied and synced it.
+const WAKE_UPS_PER_WRITE: f64 = WAKE_UPS_PER_REQUEST + 8.0;
 /// Without waiting, a follower has learnt of a change and a lease has ended after this time.
 const USUAL_LAG_MS: f64 = 2_000.0;
 /// Servers that wait for more of the time never catch up with their requests. Only a recorded wait can exceed
@@ -169,11 +173,13 @@ impl<'f> BusyMachine<'f> {
             None => (facts.loaded_from_ms(), facts.watched_until_ms()),
         };
         let took_ms = least(row)? * unit_ms;
+        let workload = level.as_ref().map(|level| level.workload);
         let percent = match level.map(|level| level.figure) {
             Some(LevelFigure::Percentile(percent)) => percent,
             _ => 99.0,
         };
-        let wait = self.wait_of_a_request(bound.value * unit_ms, took_ms, percent, start_ms, end_ms)?;
+        let wait =
+            self.wait_of_a_request(workload, bound.value * unit_ms, took_ms, percent, start_ms, end_ms)?;
         if !bound.holds((took_ms - wait.ms).max(0.0) / unit_ms) {
             return None;
         }
@@ -183,6 +189,7 @@ impl<'f> BusyMachine<'f> {
     /// How much the machine can have added to a percentile of `took_ms`. `None` if it was calm.
     pub fn wait_of_a_request(
         &self,
+        workload: Option<Workload>,
         limit_ms: f64,
         took_ms: f64,
         percent: f64,
@@ -190,7 +197,8 @@ impl<'f> BusyMachine<'f> {
         end_ms: f64,
     ) -> Option<RequestWait> {
         let facts = self.facts;
-        let slow_probe = slow_control_probe(facts, start_ms, end_ms, limit_ms);
+        // A machine that is too busy for the strictest latency delays all other requests as well.
+        let slow_probe = slow_control_probe(facts, start_ms, end_ms, limit_ms.min(facts.contamination_ms()));
         let overload = facts.overload_in(start_ms, end_ms).map(|overload| overload.to_string());
         let others = if facts.others_can_delay(start_ms, end_ms) {
             Some(format!("other processes used the machine: {}", cpu(facts, start_ms, end_ms)))
@@ -202,8 +210,10 @@ impl<'f> BusyMachine<'f> {
         if percent <= MEDIAN_PERCENT && others.is_none() && overload.is_none() {
             return None;
         }
+        let wake_ups =
+            if workload.is_some_and(is_stored) { WAKE_UPS_PER_WRITE } else { WAKE_UPS_PER_REQUEST };
         let mut ms = took_ms * self.waiting.share_between(start_ms, end_ms)
-            + WAKE_UPS_PER_REQUEST * self.usual_stall_ms(start_ms, end_ms);
+            + wake_ups * self.usual_stall_ms(start_ms, end_ms);
         if slow_probe.is_some() && overload.is_some() {
             // Requests queue on a starved server, so each also waits for those before it.
             ms = ms.max(self.waiting.most_within_ms(took_ms, start_ms));
@@ -247,6 +257,14 @@ impl<'f> BusyMachine<'f> {
         };
         if is_explained { Some(overload.clone()) } else { None }
     }
+}
+
+/// Whether the cluster has to store something before it responds.
+fn is_stored(workload: Workload) -> bool {
+    workload.stores_a_version()
+        || workload.removes_a_version()
+        || workload.is_login()
+        || workload.is_of_the_database()
 }
 
 /// The best value that the measurement allows.

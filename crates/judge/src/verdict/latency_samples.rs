@@ -73,8 +73,14 @@ impl Sampler<'_> {
         }
         let took_ms = measured.quantile_us(self.percent / 100.0) as f64 / 1e3;
         let sent_late = harness_delay(self.percent.max(99.0), timed, limit_us, false);
-        let wait =
-            self.busy_machine.wait_of_a_request(self.limit_ms, took_ms, self.percent, start_ms, end_ms);
+        let wait = self.busy_machine.wait_of_a_request(
+            Some(part.op),
+            self.limit_ms,
+            took_ms,
+            self.percent,
+            start_ms,
+            end_ms,
+        );
         let waited_us = wait.as_ref().map_or(0, |wait| (wait.ms * 1e3) as u64);
         let of_server = timed().map(|(latency_us, lag_us)| {
             latency_us.saturating_sub(waited_us.max(if sent_late.is_some() { lag_us } else { 0 }))

@@ -5,12 +5,16 @@
 //! `sys/leader` counts against rate limit quotas. After the first refusal the role comes from `sys/health`,
 //! which is exempt by default, and `sys/leader` is only polled now and then for the indices. A refused poll
 //! changes no role.
+//!
+//! A poll that misses its deadline is left to finish. Otherwise each one would cost a slow node a TLS
+//! handshake, which makes the next poll late too, until the node seems to be gone for good.
 
 use super::is_due;
 use serde::Deserialize;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
-use tokio::time::{MissedTickBehavior, interval_at};
+use tokio::task::JoinHandle;
+use tokio::time::{MissedTickBehavior, interval_at, timeout};
 use vaultquake_client::{LoadClient, RawResponse, is_quota_refusal};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_model::record::Journal;
@@ -23,12 +27,16 @@ const LED_EVERY: Duration = Duration::from_millis(100);
 const CALM_EVERY: Duration = Duration::from_millis(200);
 /// The pauses on a crowded machine, while some node leads and while none does.
 const CROWDED_PAUSES: [Duration; 2] = [Duration::from_millis(500), Duration::from_millis(200)];
-/// A node without a response for this long counts as unreachable. This limits how late a hang is noticed.
+/// A node without a response for this long counts as unreachable. This limits how late a hang is noticed. The
+/// judge takes that back if the node was only slow.
 const DEADLINE: Duration = Duration::from_millis(250);
 /// The same for a patient view. On a busy machine even healthy nodes respond late.
 const PATIENT_DEADLINE: Duration = Duration::from_secs(5);
-/// The interval and the deadline on a twin and beside other runs. Each missed deadline costs a slow leader a
-/// TLS handshake.
+/// A node that has lately been slow gets this multiple of its slowest response, up to the limit.
+const STRETCH: (u32, Duration) = (4, Duration::from_secs(2));
+/// What is left of the slowest response after each faster one.
+const DECAY: f64 = 0.9;
+/// The interval and the deadline on a twin and beside other runs.
 const SPARING: (Duration, Duration) = (Duration::from_millis(100), Duration::from_secs(1));
 const BATCH_EVERY: Duration = Duration::from_secs(1);
 /// The interval of the polls that count against a quota. It shares no beat with the refills of the quota.
@@ -48,29 +56,70 @@ struct Health {
 }
 
 struct Poller {
-    client: LoadClient,
+    client: Arc<LoadClient>,
     deadline: Duration,
+    slowest: Duration,
+    /// How long the last request was awaited in vain beyond `deadline`.
+    overtime: Duration,
+    /// A request that missed its deadline. Its response is too old to use, but shows how slow the node is.
+    late: Option<JoinHandle<Option<(RawResponse, Duration)>>>,
     leader_due: Instant,
     is_health_limited: bool,
 }
 
 impl Poller {
+    fn new(client: LoadClient, deadline: Duration) -> Self {
+        Self {
+            client: Arc::new(client),
+            deadline,
+            slowest: Duration::ZERO,
+            overtime: Duration::ZERO,
+            late: None,
+            leader_due: Instant::now(),
+            is_health_limited: false,
+        }
+    }
+
+    async fn get(&mut self, path: &'static str) -> Option<RawResponse> {
+        if let Some(late) = self.late.take_if(|late| late.is_finished())
+            && let Ok(Some((_, took))) = late.await
+        {
+            self.slowest = self.slowest.max(took);
+        }
+        let deadline = self.deadline.max((STRETCH.0 * self.slowest).min(STRETCH.1));
+        let within = if self.late.is_some() { deadline } else { deadline.max(PATIENT_DEADLINE) };
+        let client = self.client.clone();
+        let mut request = tokio::spawn(async move {
+            let sent = Instant::now();
+            Some((client.get(path, None, within).await.ok()?, sent.elapsed()))
+        });
+        self.overtime = Duration::ZERO;
+        let Ok(done) = timeout(deadline, &mut request).await else {
+            self.overtime = deadline - self.deadline;
+            self.late.get_or_insert(request);
+            return None;
+        };
+        let (response, took) = done.ok()??;
+        self.slowest = self.slowest.mul_f64(DECAY).max(took);
+        Some(response)
+    }
+
     /// `None` if a quota refused the poll.
     async fn poll(&mut self, view: &ClusterView) -> Option<Seen> {
         if !view.has_quota() || is_due(&mut self.leader_due, QUOTA_EVERY, Instant::now()) {
-            match self.client.get(LEADER, None, self.deadline).await {
-                Ok(response) if is_quota_refusal(LEADER, response.status, &response.body) => {
+            match self.get(LEADER).await {
+                Some(response) if is_quota_refusal(LEADER, response.status, &response.body) => {
                     view.note_quota()
                 }
-                response => return Some(read(response.ok())),
+                response => return Some(read(response)),
             }
         }
-        match self.client.get(HEALTH, None, self.deadline).await {
-            Ok(response) if is_quota_refusal(HEALTH, response.status, &response.body) => {
+        match self.get(HEALTH).await {
+            Some(response) if is_quota_refusal(HEALTH, response.status, &response.body) => {
                 self.is_health_limited = true;
                 None
             }
-            response => Some(read_health(response.ok())),
+            response => Some(read_health(response)),
         }
     }
 }
@@ -108,12 +157,13 @@ pub async fn watch(
     // A new connection takes up to four round trips until its first response.
     let one_way = view.distances().between(&Party::Clients, &Party::Node(view.id(index).clone())).delay;
     let deadline = deadline + one_way.0 * 2 * 4;
-    let mut poller = Poller { client, deadline, leader_due: Instant::now(), is_health_limited: false };
+    let mut poller = Poller::new(client, deadline);
     loop {
         ticks.tick().await;
         let asked_ms = journal.now_ms();
         let seen = poller.poll(&view).await;
-        let seen_ms = journal.now_ms();
+        // A hang counts from the usual deadline on, however long the poll has waited.
+        let seen_ms = journal.now_ms() - poller.overtime.as_secs_f64() * 1e3;
         // A node that refuses is no longer down.
         let was_down = matches!(last, Some((Role::Unreachable | Role::Sealed, _)));
         let Some((role, indices)) = seen.or(was_down.then_some((Role::Confused, None))) else {
@@ -144,9 +194,9 @@ pub async fn watch(
         } else if view.is_crowded() {
             tokio::time::sleep(CROWDED_PAUSES[usize::from(view.leader().is_none())]).await;
         } else if view.is_idle() {
-            let _ = tokio::time::timeout(CALM_EVERY - EVERY, stirred).await;
+            let _ = timeout(CALM_EVERY - EVERY, stirred).await;
         } else if (0..view.ids().len()).filter(|index| view.role(*index) == Role::Active).count() == 1 {
-            let _ = tokio::time::timeout(LED_EVERY - EVERY, stirred).await;
+            let _ = timeout(LED_EVERY - EVERY, stirred).await;
         }
     }
 }
@@ -179,6 +229,8 @@ fn read(response: Option<RawResponse>) -> Seen {
 mod tests {
     use super::*;
     use serde_json::json;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
+    use vaultquake_client::Endpoint;
     use vaultquake_client::testing::Scripted;
 
     #[test]
@@ -193,6 +245,33 @@ mod tests {
         assert_eq!(read(response(503, r#"{"errors":["Vault is sealed"]}"#)), (Role::Sealed, None));
         assert_eq!(read(response(500, "")), (Role::Confused, None));
         assert_eq!(read(None), (Role::Unreachable, None));
+    }
+
+    #[tokio::test]
+    async fn a_slow_node_is_reachable_after_a_late_response_and_a_hung_one_is_not() {
+        const TAKES: Duration = Duration::from_millis(100);
+        let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let endpoint = Endpoint::new(&format!("http://{}", listener.local_addr().unwrap()), None).unwrap();
+        // It serves two requests on its first connection, and then hangs.
+        let server = tokio::spawn(async move {
+            let (mut stream, _) = listener.accept().await.unwrap();
+            for _ in 0..2 {
+                assert!(stream.read(&mut [0; 1024]).await.unwrap() > 0);
+                tokio::time::sleep(TAKES).await;
+                stream.write_all(b"HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}").await.unwrap();
+            }
+            (listener, stream)
+        });
+        let view = ClusterView::new(vec![NodeId::new("n1")]);
+        let mut poller = Poller::new(LoadClient::new(&endpoint).unwrap(), TAKES / 10);
+        assert_eq!(poller.poll(&view).await, Some((Role::Unreachable, None)));
+        while poller.late.as_ref().is_some_and(|late| !late.is_finished()) {
+            tokio::time::sleep(EVERY).await;
+        }
+        assert_eq!(poller.poll(&view).await.unwrap().0, Role::Standby);
+        let _hung = server.await.unwrap();
+        assert_eq!(poller.poll(&view).await, Some((Role::Unreachable, None)));
+        assert!(poller.overtime > TAKES);
     }
 
     #[tokio::test]
@@ -212,10 +291,8 @@ mod tests {
             let server = Scripted::start(script).await;
             let view = ClusterView::new(vec![NodeId::new("n1")]);
             let mut poller = Poller {
-                client: LoadClient::new(&server.endpoint).unwrap(),
-                deadline: Duration::from_secs(10),
                 leader_due: Instant::now() + Duration::from_secs(600),
-                is_health_limited: false,
+                ..Poller::new(LoadClient::new(&server.endpoint).unwrap(), Duration::from_secs(10))
             };
             for _ in 0..5 {
                 assert_eq!(poller.poll(&view).await.map(|(role, _)| role), role);
