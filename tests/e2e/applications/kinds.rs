@@ -115,16 +115,25 @@ pub fn long_lived_tokens() -> Result<(), Failed> {
             read_secret || {on_error}; sleep 3; done"#
         )
     };
-    let leaks = "while :; do approle && read_secret; sleep 3; done";
+    let leaks = "while :; do approle && sleep 2.5 && read_secret; sleep 0.5; done";
+    let fetches =
+        "token=$VAULT_TOKEN; while :; do api database/creds/workflow-readonly -o /dev/null; sleep 3; done";
     write_scripts(
         &directory,
-        &[("leaks", leaks), ("reuses", &by_the_clock("until=0")), ("trusts", &by_the_clock(":"))],
+        &[
+            ("leaks", leaks),
+            ("fetches", fetches),
+            ("reuses", &by_the_clock("until=0")),
+            ("trusts", &by_the_clock(":")),
+        ],
     )?;
     let scenario = r#"
+lease_ttl: 4s
 applications:
   - { id: leaks, command: [sh, leaks.sh], secrets: kv.yaml, approle: { token_ttl: 4s }, recovers_within: 8s }
   - { id: reuses, command: [sh, reuses.sh], secrets: kv.yaml, approle: { token_ttl: 4s }, recovers_within: 8s }
   - { id: trusts, command: [sh, trusts.sh], secrets: kv.yaml, approle: { token_ttl: 3s }, recovers_within: 8s }
+  - { id: fetches, command: [sh, fetches.sh], token_period: 1h }
 steady: 14s
 timeline: [{ at: 0s, revoke-logins: all }]
 recovery: { hold: 12s }
@@ -133,7 +142,14 @@ expect: [app-no-pile-up]
     let run = finish(Running::scenario(&directory, &format!("{HEAD}{LOAD}{scenario}")));
     run.ended.expect_code(1);
     let result = result(&run.folder);
-    expect_violations(&result, &[("leaks", "a new login for each read"), ("trusts", "did not log in again")]);
+    expect_violations(
+        &result,
+        &[
+            ("leaks", "a new login for each read"),
+            ("trusts", "did not log in again"),
+            ("fetches", "got a new lease"),
+        ],
+    );
     assert!(summary_of(&result, "reuses").contains("needs the cluster every"), "{}", run.ended.all());
     Ok(())
 }
@@ -143,13 +159,20 @@ pub fn jobs() -> Result<(), Failed> {
     let locks = "mkdir lock && approle && read_secret && rmdir lock";
     write_scripts(
         &directory,
-        &[("sound", "approle && read_secret"), ("hides", "approle; read_secret; :"), ("locks", locks)],
+        &[
+            ("sound", "approle && read_secret"),
+            ("prints", "approle && read_secret && echo $token"),
+            ("hides", "approle; read_secret; :"),
+            ("locks", locks),
+        ],
     )?;
     let logs = known_bugs::folder().join("startup-reader-logs-request-headers.py");
     let scenario = format!(
         r#"
 applications:
   - {{ id: sound, command: [sh, sound.sh], secrets: kv.yaml }}
+  - {{ id: prints, command: [sh, prints.sh], secrets: kv.yaml }}
+  - {{ id: may-print, command: [sh, prints.sh], secrets: kv.yaml, prints_token: true }}
   - {{ id: hides, command: [sh, hides.sh], secrets: kv.yaml }}
   - {{ id: locks, command: [sh, locks.sh], secrets: kv.yaml, kind: job }}
   - {{ id: logs, command: [python3, {logs:?}], secrets: kv.yaml, token_period: 1h }}
@@ -162,8 +185,12 @@ expect: [app-recovers]
     let run = finish(Running::scenario(&directory, &format!("{HEAD}{LOAD}{scenario}")));
     run.ended.expect_code(1);
     let result = result(&run.folder);
-    let expected =
-        [("hides", "ended with exit code 0"), ("locks", "3 runs in a row"), ("logs", "printed a token")];
+    let expected = [
+        ("hides", "ended with exit code 0"),
+        ("locks", "3 runs in a row"),
+        ("logs", "printed a token"),
+        ("prints", "on a healthy cluster"),
+    ];
     expect_violations(&result, &expected);
     assert!(summary_of(&result, "sound").contains("its scheduler has to repeat it"), "{}", run.ended.all());
     Ok(())

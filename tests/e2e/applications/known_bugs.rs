@@ -51,8 +51,7 @@ const CLIENTS: [(&str, &str, Expected); 16] = [
         "--app-secrets pki-issue.yaml --app-login cert=new --app-ttls certificate=1m",
         Fail("app-certificate-lost"),
     ),
-    // It revokes each token, so its logins cost only load.
-    ("gateway-logs-in-for-each-request", POD, Pass("and logs in each time")),
+    ("gateway-logs-in-for-each-request", POD, Fail("app-pile-up")),
 ];
 
 pub fn folder() -> PathBuf {

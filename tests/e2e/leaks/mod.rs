@@ -54,6 +54,7 @@ load:
 warm_up: 1s
 recovery: { hold: 1s }
 expect: [server-sound]
+shows: [app-credential-logged]
 ";
 
 /// It prints what it reads, its password, a variable of the job, and its own credentials.

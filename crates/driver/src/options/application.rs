@@ -38,6 +38,9 @@ pub struct ApplicationOptions {
     /// a request. By default its first run decides
     #[arg(long, value_name = "KIND", requires = "app", value_parser = kind_parser())]
     pub app_kind: Option<ApplicationKind>,
+    /// For --app: its purpose is to print a token, so only a secret id in its output is a failure
+    #[arg(long, requires = "app")]
+    pub app_prints_token: bool,
 }
 
 fn kind_parser() -> impl TypedValueParser<Value = ApplicationKind> {
@@ -96,6 +99,7 @@ impl ApplicationOptions {
 
     fn describe(&self, application: &mut Application) -> Result<()> {
         application.probe = self.probe.clone();
+        application.prints_token |= self.app_prints_token;
         application.kind = self.app_kind.or(application.kind);
         if application.kind == Some(ApplicationKind::Job) && application.probe.is_some() {
             bail!("--probe: a job has no health check, because its exit code is its result; remove --probe");

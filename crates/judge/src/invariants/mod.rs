@@ -238,6 +238,11 @@ pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow
         metrics.credentials = keeps_credentials::lanes(facts);
     } else if id == InvariantId::AppRecovers {
         metrics.dependencies = applications::dependency::all(facts);
+        // The chart needs them also where their own check has no row.
+        let is_expected = facts.run.info.scenario.expects(InvariantId::AppKeepsCredentials.name());
+        if !is_expected && !keeps_credentials::has_data(facts) {
+            metrics.credentials = keeps_credentials::lanes(facts);
+        }
     } else if id == InvariantId::NoLeak {
         no_leak::complete(facts, row);
     }

@@ -298,7 +298,7 @@ criteria! {
     AppHidesCredentials {
         id: "app-hides-credentials",
         title: "Applications keep tokens out of their logs",
-        meaning: "a failed request does not make an application print its token or its secret id",
+        meaning: "an application prints neither its token nor its secret id",
         requires: &[APPLICATIONS],
         applies: Applies::IfExpected,
     }

@@ -177,8 +177,11 @@ pub struct IssuedCredential {
 impl IssuedCredential {
     /// The source of a token for which the application did not log in.
     pub const GIVEN: &str = "VAULT_TOKEN";
-    /// The requests in this time after a login are the work for which the application logged in.
-    pub const FIRST_USE_MS: f64 = 2_000.0;
+
+    /// Whether it is too young at this age to need a renewal or a replacement.
+    pub fn is_fresh(&self, age_ms: f64) -> bool {
+        age_ms < f64::from(self.ttl_s) * 1e3 / 10.0
+    }
 
     /// The number of the token whose end is its end too.
     pub fn ends_with(&self) -> Option<u32> {

@@ -247,7 +247,7 @@ violation_codes! {
         AppRetryStorm = "app-retry-storm",
     }
     InvariantId::AppNoPileUp.name() => {
-        /// An application kept getting tokens or leases while its earlier ones were valid.
+        /// An application kept getting tokens or leases instead of reusing its earlier ones.
         AppPileUp = "app-pile-up",
     }
     InvariantId::AppStarts.name() => {
@@ -255,7 +255,7 @@ violation_codes! {
         AppNotStarted = "app-not-started",
     }
     InvariantId::AppHidesCredentials.name() => {
-        /// An application printed a token or its secret id after a request had failed.
+        /// An application printed a token or its secret id.
         AppCredentialLogged = "app-credential-logged",
     }
     InvariantId::StormOver.name() => {

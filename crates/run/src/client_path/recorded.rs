@@ -134,7 +134,7 @@ impl Recorded {
     pub(super) async fn finish(&self) {
         let in_doubt = self.applications.iter().map(|application| application.ledger.time_in_doubt());
         self.settle(in_doubt.filter(|time| *time < IN_DOUBT_MAX).max().unwrap_or_default()).await;
-        join_all(self.applications.iter().map(|application| application.try_reuse_of_tokens())).await;
+        join_all(self.applications.iter().map(|application| application.try_reuse_of_credentials())).await;
     }
 
     pub(super) fn stop(&self) {

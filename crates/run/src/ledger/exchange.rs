@@ -145,10 +145,13 @@ impl Exchange<'_> {
         if self.request.renews.is_some() || self.request.path == RENEW_SELF {
             let held = &mut state.credentials[credential as usize];
             held.expires_ms = ledger.journal.now_ms() + f64::from(ttl_s) * 1e3;
-            held.is_kept = true;
-            state.has_renewed_token |=
-                held.issued.is_of_login() && self.sent_ms > held.issued_ms + IssuedCredential::FIRST_USE_MS;
-            if ttl_s < held.issued.ttl_s {
+            // Many clients renew at once, to learn whether they can.
+            if !held.issued.is_fresh(self.sent_ms - held.issued_ms) {
+                held.first_paths = None;
+                state.has_renewed_token |= held.issued.is_of_login();
+            }
+            held.is_capped = ttl_s < held.issued.ttl_s;
+            if held.is_capped {
                 state.activity.note_max_ttl();
             }
             ledger.record(ApplicationEvent::Renewed { credential, ttl_s });
@@ -187,16 +190,16 @@ impl Drop for Exchange<'_> {
     fn drop(&mut self) {
         let request = std::mem::take(&mut self.request);
         let mut state = self.ledger.state();
-        let pace = pace_of(&state, &request, self.sent_ms);
+        let pace = pace_of(&state, &request);
         state.activity.note(&request, self.sent_ms, pace);
         if let Some(number) = request.renews {
             state.credentials[number as usize].is_uncertain = !request.is_served();
         }
         if let Some(number) = request.token
             && request.is_served()
+            && let Some(paths) = &mut state.credentials[number as usize].first_paths
         {
-            let token = &mut state.credentials[number as usize];
-            token.is_kept |= self.sent_ms > token.issued_ms + IssuedCredential::FIRST_USE_MS;
+            paths.insert(request.path.clone());
         }
         if request.is_rejected() && state.rejected.len() < REJECTED_MAX {
             state.rejected.insert(request.clone());
@@ -205,9 +208,11 @@ impl Drop for Exchange<'_> {
     }
 }
 
-fn pace_of(state: &LedgerState, request: &RecordedRequest, sent_ms: f64) -> Pace {
+fn pace_of(state: &LedgerState, request: &RecordedRequest) -> Pace {
     let token = request.token.map(|number| &state.credentials[number as usize]);
-    let follows_login = token.is_some_and(|token| sent_ms < token.issued_ms + IssuedCredential::FIRST_USE_MS);
+    let follows_login = token
+        .and_then(|token| token.first_paths.as_ref())
+        .is_some_and(|paths| !paths.contains(&request.path));
     if state.newest.contains_key(&request.path) || follows_login && state.has_renewed_token {
         Pace::Ttl
     } else {

@@ -7,13 +7,15 @@ mod refusal;
 pub use refusal::{ClientIdentity, ProvidedLogins};
 
 use activity::Activity;
-use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 use tokio::sync::{mpsc, oneshot};
 use vaultquake_model::record::Journal;
 use vaultquake_model::secret_scan::Mask;
-use vaultquake_model::{ApplicationEvent, Event, HeldKind, IssuedCredential, RecordedRequest, Refusal, Span};
+use vaultquake_model::{
+    Application, ApplicationEvent, Event, HeldKind, IssuedCredential, RecordedRequest, Refusal, Span,
+};
 
 pub const RENEW_SELF: &str = "auth/token/renew-self";
 
@@ -27,6 +29,13 @@ pub enum AimedRequest {
     Upkeep(HeldKind),
     /// Any request to a secrets engine.
     Secret,
+}
+
+/// A source whose tokens or leases the application replaces without using them up or revoking them.
+pub struct DroppedCredentials {
+    pub newest: IssuedCredential,
+    /// The usual time between them.
+    pub interval: Duration,
 }
 
 pub struct Ledger {
@@ -65,8 +74,12 @@ struct Held {
     issued: IssuedCredential,
     issued_ms: f64,
     expires_ms: f64,
-    /// Whether a token was renewed, got a credential, or served more than the requests right after its login.
-    is_kept: bool,
+    /// The paths that a token has served. `None` once it was renewed because of its age.
+    first_paths: Option<HashSet<String>>,
+    /// Whether a renewal has met the maximum TTL.
+    is_capped: bool,
+    /// Whether a token has got a lease or a certificate.
+    has_dependants: bool,
     /// Whether the application's last word on it was a renewal that failed.
     is_uncertain: bool,
     is_revoked: bool,
@@ -167,33 +180,62 @@ impl Ledger {
         self.state().activity.polling_interval()
     }
 
-    /// Whether the text is one of its tokens, or its secret id.
-    pub fn is_credential(&self, text: &str) -> bool {
+    /// Whether the text contains one of its tokens.
+    pub fn has_token_in(&self, text: &str) -> bool {
         let state = self.state();
-        let kind = state.numbers.get(text).map(|number| state.credentials[*number as usize].issued.kind);
-        kind == Some(HeldKind::Token)
-            || state.unused.as_ref().is_some_and(|(token, _)| token == text)
-            || !text.is_empty() && text == self.logins.secret_id
+        let is_token = |number: u32| state.credentials[number as usize].issued.kind == HeldKind::Token;
+        state.numbers.iter().any(|(secret, number)| text.contains(secret) && is_token(*number))
+            || state.unused.as_ref().is_some_and(|(token, _)| text.contains(token))
+    }
+
+    pub fn has_secret_id_in(&self, text: &str) -> bool {
+        !self.logins.secret_id.is_empty() && text.contains(&self.logins.secret_id)
     }
 
     pub fn login_count(&self) -> usize {
         self.state().credentials.iter().filter(|held| held.issued.is_of_login()).count()
     }
 
-    /// The median time between its logins, if it drops most tokens after their first use without a
-    /// revocation.
-    pub fn interval_of_wasted_logins(&self) -> Option<Duration> {
+    pub fn issue_count(&self, source: &str) -> usize {
+        self.state().credentials.iter().filter(|held| held.issued.source == source).count()
+    }
+
+    pub fn dropped_credentials(&self) -> Vec<DroppedCredentials> {
         let state = self.state();
-        let logins: Vec<_> = state.credentials.iter().filter(|held| held.issued.is_of_login()).collect();
-        let wasted = logins.iter().filter(|held| !held.is_kept && !held.is_revoked).count();
-        let mut gaps_ms: Vec<_> =
-            logins.windows(2).map(|pair| pair[1].issued_ms - pair[0].issued_ms).collect();
-        gaps_ms.retain(|ms| *ms > IssuedCredential::FIRST_USE_MS);
-        gaps_ms.sort_by(f64::total_cmp);
-        if gaps_ms.len() < 2 || 2 * wasted <= logins.len() {
-            return None;
+        let mut sources = BTreeMap::<_, Vec<&Held>>::new();
+        for held in &state.credentials {
+            if held.issued.is_of_login() || held.issued.kind == HeldKind::Lease {
+                sources.entry(&held.issued.source).or_default().push(held);
+            }
         }
-        Some(Duration::from_secs_f64(gaps_ms[gaps_ms.len() / 2] / 1e3))
+        let is_dropped = |held: &Held| {
+            let token = held.issued.ends_with().map(|number| &state.credentials[number as usize]);
+            let is_revoked = held.is_revoked || token.is_some_and(|token| token.is_revoked);
+            !(is_revoked || held.is_capped || held.is_uncertain || held.has_dependants)
+        };
+        let of_source = |all: Vec<&Held>| {
+            let (newest, replaced) = all.split_last()?;
+            let dropped = replaced.iter().filter(|held| is_dropped(held)).count();
+            if dropped < 2 || 2 * dropped <= replaced.len() {
+                return None;
+            }
+            let pauses_ms = all.array_windows().map(|[held, next]| next.issued_ms - held.issued_ms);
+            let interval = Duration::from_secs_f64(Application::usual_pause_ms(pauses_ms)? / 1e3);
+            Some(DroppedCredentials { newest: newest.issued.clone(), interval })
+        };
+        sources.into_values().filter_map(of_source).collect()
+    }
+
+    /// Whether it is about to replace a token or a lease anyway, because that has met its maximum TTL.
+    pub fn is_near_max_ttl(&self) -> bool {
+        let state = self.state();
+        let now_ms = self.journal.now_ms();
+        let mut newest = state.newest.values().map(|number| &state.credentials[*number as usize]);
+        newest.any(|held| held.is_capped && !held.is_revoked && held.expires_ms > now_ms)
+    }
+
+    pub fn has_renewed_token(&self) -> bool {
+        self.state().has_renewed_token
     }
 
     pub fn route_serves(&self) -> bool {
@@ -274,7 +316,7 @@ impl Ledger {
         state.newest.insert(issued.source.clone(), number);
         self.record(ApplicationEvent::Issued(issued.clone()));
         if let Some(token) = issued.token {
-            state.credentials[token as usize].is_kept = true;
+            state.credentials[token as usize].has_dependants = true;
         }
         let issued_ms = self.journal.now_ms();
         let expires_ms = issued_ms + f64::from(issued.ttl_s) * 1e3;
@@ -282,7 +324,9 @@ impl Ledger {
             issued,
             issued_ms,
             expires_ms,
-            is_kept: false,
+            first_paths: Some(HashSet::new()),
+            is_capped: false,
+            has_dependants: false,
             is_uncertain: false,
             is_revoked: false,
         });

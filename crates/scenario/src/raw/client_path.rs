@@ -150,6 +150,9 @@ pub(crate) struct RawApplication {
     pub idle_after: Option<Text>,
     /// The TTLs in production, to which the result projects what it saw.
     pub real_ttls: Option<RawRealTtls>,
+    /// Whether its purpose is to print a token, so that only a secret id in its output is a failure. Defaults to false.
+    #[serde(default)]
+    pub prints_token: bool,
 }
 
 /// The login of an application. It needs one of `kubernetes`, `jwt` and `cert`.

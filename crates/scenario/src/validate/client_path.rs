@@ -309,6 +309,7 @@ fn application(
         kind: kind?,
         idle_after: idle_after?,
         real_ttls: real_ttls?.unwrap_or_default(),
+        prints_token: raw.prints_token,
     })
 }
 

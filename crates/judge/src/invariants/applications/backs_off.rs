@@ -1,11 +1,9 @@
 //! `app-backs-off`: failures do not make an application send many more requests than it does anyway.
 
-pub use super::has_data;
-
 use super::life::{Life, Requests};
 use super::{Checked, Findings, Invariant};
 use crate::facts::Facts;
-use vaultquake_model::ViolationCode as Code;
+use vaultquake_model::{InvariantId, ViolationCode as Code};
 
 const WINDOW_S: f64 = 3.0;
 const FAILURES_PER_S_MAX: f64 = 10.0;
@@ -13,10 +11,15 @@ const FAILURES_PER_S_MAX: f64 = 10.0;
 const ATTEMPTS_MAX: f64 = 4.0;
 
 pub(super) const INVARIANT: Invariant = Invariant {
+    id: InvariantId::AppBacksOff,
     judge,
     irrelevance_reason: |_| None,
     untested_reason: |_| "none of its requests failed during an outage; add `seal: all` with `aim: start` to the timeline",
 };
+
+pub fn has_data(facts: &Facts) -> bool {
+    super::has_data(facts) && INVARIANT.has_data(facts)
+}
 
 pub fn check(facts: &Facts) -> Checked {
     INVARIANT.check(facts)

@@ -3,7 +3,7 @@
 
 use super::life::{BEGINNING_MS, Credential, ExitKind, Life};
 use super::real_ttl::RealTtl;
-use super::usage::Usage;
+use super::usage::{Usage, logs_in_for_each_request};
 use super::{jobs, keeps_credentials, logs_in_again, recovers, starts};
 use crate::facts::Facts;
 use vaultquake_model::{Dependency, DependencyKind as Kind, HeldKind, InvariantId};
@@ -72,12 +72,6 @@ fn need(life: &Life, usage: &Usage) -> String {
         ),
         Kind::Token => format!("{id} read no secret, and needs the cluster only for its token."),
     }
-}
-
-fn logs_in_for_each_request(life: &Life) -> bool {
-    let served = || life.requests.iter().filter(|it| it.request.is_during_probe && it.request.is_served());
-    2 * served().filter(|it| it.request.is_login()).count()
-        > served().filter(|it| it.request.mount().is_some()).count()
 }
 
 fn survival(life: &Life, usage: &Usage) -> (String, Option<f64>) {

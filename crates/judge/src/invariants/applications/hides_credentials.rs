@@ -1,11 +1,12 @@
-//! `app-hides-credentials`: the error of a failed request does not put a token into the application's log.
+//! `app-hides-credentials`: an application prints no token and no secret id, not even when a request fails.
 
-use super::life::{Life, Requests};
+use super::life::Life;
 use super::{Checked, Findings, Invariant};
 use crate::facts::Facts;
-use vaultquake_model::ViolationCode as Code;
+use vaultquake_model::{InvariantId, ViolationCode as Code};
 
 pub(super) const INVARIANT: Invariant = Invariant {
+    id: InvariantId::AppHidesCredentials,
     judge,
     irrelevance_reason: |life| {
         life.spec.is_none().then(|| "is a client, whose output is not searched".into())
@@ -14,7 +15,7 @@ pub(super) const INVARIANT: Invariant = Invariant {
 };
 
 pub fn has_data(facts: &Facts) -> bool {
-    Life::all(facts).any(|life| life.is_output_searched)
+    Life::all(facts).any(|life| life.is_output_searched) && INVARIANT.has_data(facts)
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -23,26 +24,29 @@ pub fn check(facts: &Facts) -> Checked {
 
 fn judge(life: &Life, found: &mut Findings) {
     let first_failure = life.requests.iter().find(|it| it.has_failed() && life.is_in_outage(it.sent_ms));
-    let is_before =
-        |failure: &&Requests| life.credential_in_output.is_some_and(|it| failure.sent_ms < it.t_ms);
-    match (life.credential_in_output, first_failure.filter(is_before)) {
-        (Some(entry), Some(failure)) => {
-            let what = format!(
-                "printed a token or its secret id{}, and never before a request had failed. Leave the \
-                 headers and the body out of its errors; its output is in private/clients/{}/log",
-                life.fault_phrase("after", entry.t_ms),
-                life.id
-            );
-            found.violate(Code::AppCredentialLogged, what, [failure.entry, entry]);
+    let Some(entry) = life.credential_in_output else {
+        if life.is_output_searched {
+            found.tested = u64::from(first_failure.is_some());
+        } else {
+            found.undecided = Some("has output that was not searched".into());
         }
-        // Printing a token may be the program's purpose, as with `vault login`.
-        (Some(_), None) => {
-            found.tested = 1;
-            found.note = Some("prints a token or its secret id on a healthy cluster too".into());
+        return;
+    };
+    let failure = first_failure.filter(|failure| failure.sent_ms < entry.t_ms);
+    let prints_token = life.spec.is_some_and(|spec| spec.prints_token);
+    let printed = if prints_token { "its secret id" } else { "a token or its secret id" };
+    let cause = match failure {
+        Some(_) => format!(
+            "{}, and never before a request had failed. Leave the headers and the body out of its errors",
+            life.fault_phrase("after", entry.t_ms)
+        ),
+        None if prints_token => " on a healthy cluster. Remove it from the output".into(),
+        None => {
+            " on a healthy cluster. Remove it from the output, or add --app-prints-token or `prints_token: \
+                 true` if printing a token is its purpose"
+                .into()
         }
-        (None, _) if !life.is_output_searched => {
-            found.undecided = Some("has output that was not searched".into())
-        }
-        (None, _) => found.tested = u64::from(first_failure.is_some()),
-    }
+    };
+    let what = format!("printed {printed}{cause}; its output is in private/clients/{}/log", life.id);
+    found.violate(Code::AppCredentialLogged, what, failure.map(|it| it.entry).into_iter().chain([entry]));
 }

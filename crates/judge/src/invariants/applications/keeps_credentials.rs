@@ -3,10 +3,12 @@
 
 use super::life::{BEGINNING_MS, Credential, End, ExitKind, Life, OUTLASTED, Process, Requests};
 use super::usage::Usage;
-use super::{Checked, Findings, Invariant};
+use super::{Checked, Findings, Invariant, real_ttl};
 use crate::facts::{Facts, seconds};
 use std::ops::Range;
-use vaultquake_model::{Aim, CredentialLane, DependencyKind, HeldKind, ViolationCode as Code, counted};
+use vaultquake_model::{
+    Aim, CredentialLane, DependencyKind, HeldKind, InvariantId, ViolationCode as Code, counted,
+};
 
 /// A replacement at the very end of a lease may be this late.
 const REPLACED_WITHIN_MS: f64 = 2_000.0;
@@ -14,11 +16,12 @@ const REPLACED_WITHIN_MS: f64 = 2_000.0;
 const REFUSALS_MIN: usize = 3;
 
 pub fn has_data(facts: &Facts) -> bool {
-    super::has_data(facts)
-        || Life::all(facts).any(|life| life.credentials.iter().any(|held| !held.renewals.is_empty()))
+    let renews = |life: Life| life.credentials.iter().any(|held| !held.renewals.is_empty());
+    (super::has_data(facts) || Life::all(facts).any(renews)) && INVARIANT.has_data(facts)
 }
 
-pub(super) const INVARIANT: Invariant = Invariant { judge, irrelevance_reason, untested_reason };
+pub(super) const INVARIANT: Invariant =
+    Invariant { id: InvariantId::AppKeepsCredentials, judge, irrelevance_reason, untested_reason };
 
 pub fn check(facts: &Facts) -> Checked {
     INVARIANT.check(facts)
@@ -288,6 +291,10 @@ fn judge_lapse(life: &Life, lapse: &Lapse, found: &mut Findings) {
     let is_token = lost.issued.kind == HeldKind::Token;
     if life.is_outlasted_by_outage(culprit) {
         found.undecided = Some(OUTLASTED.into());
+        return;
+    }
+    if let Some(reason) = real_ttl::slow_renewal(life, culprit) {
+        found.undecided = Some(reason);
         return;
     }
     if is_in_time(life, lapse, &[]) {

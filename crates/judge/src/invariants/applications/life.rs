@@ -123,6 +123,12 @@ impl<'f> Credential<'f> {
         t_ms > self.end_ms - if self.end == End::Released { 0.0 } else { RESOLUTION_MS }
     }
 
+    /// Its first renewal that was due to its age. Many clients also renew at once, to learn whether they can.
+    pub fn first_upkeep_ms(&self) -> Option<f64> {
+        let mut renewals_ms = self.renewals.iter().map(|entry| entry.t_ms);
+        renewals_ms.find(|t_ms| !self.issued.is_fresh(t_ms - self.entry.t_ms))
+    }
+
     pub fn is_given(&self) -> bool {
         self.issued.source == IssuedCredential::GIVEN
     }
@@ -376,15 +382,6 @@ impl<'f> Life<'f> {
     /// Whether the request renews or replaces any of its credentials.
     pub fn maintains_any(&self, request: &RecordedRequest) -> bool {
         request.renews.is_some() || self.credentials.iter().any(|held| held.issued.source == request.path)
-    }
-
-    /// Whether a token served only the requests right after its login, and no lease ends with it.
-    pub fn is_used_once(&self, token: &Credential) -> bool {
-        let number = Some(token.issued.number);
-        let later = token.entry.t_ms + IssuedCredential::FIRST_USE_MS..token.end_ms;
-        token.renewals.is_empty()
-            && !self.requests_in(&later).any(|it| it.request.token == number)
-            && !self.carries_lease(token)
     }
 
     pub fn carries_lease(&self, token: &Credential) -> bool {

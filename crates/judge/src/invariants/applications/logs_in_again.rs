@@ -1,23 +1,31 @@
 //! `app-logs-in-again`: an application stops sending a token that has ended, and gets a new one. A login that
 //! the server refuses is none.
+//!
+//! Only a reaction to a rejection counts as a test. A login that was due anyway shows nothing, unless the
+//! application logs in for each piece of work and so never sends an old token.
 
-pub use super::has_data;
-
-use super::life::{End, Exit, ExitKind, Life, Process, Requests};
+use super::life::{Credential, End, Exit, ExitKind, Life, Process, Requests};
 use super::usage::Usage;
 use super::{Checked, Findings, Invariant};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeMap;
-use vaultquake_model::{FaultKind, ViolationCode as Code, counted};
+use vaultquake_model::{FaultKind, InvariantId, ViolationCode as Code, counted};
 
 /// An application that ignores rejections for longer may only be waiting for the end of its TTL.
 const REACTS_WITHIN_MS: f64 = 5_000.0;
+/// A timer varies by this share of its interval.
+const JITTER_SHARE: f64 = 0.25;
 
 pub(super) const INVARIANT: Invariant = Invariant {
+    id: InvariantId::AppLogsInAgain,
     judge,
     irrelevance_reason,
-    untested_reason: |_| "it never needed a second login; add `revoke-logins: all` to the timeline",
+    untested_reason: |_| "no rejected token made it log in again; add `revoke-logins: all` to the timeline",
 };
+
+pub fn has_data(facts: &Facts) -> bool {
+    super::has_data(facts) && INVARIANT.has_data(facts)
+}
 
 pub fn check(facts: &Facts) -> Checked {
     INVARIANT.check(facts)
@@ -81,17 +89,42 @@ fn judge_refused_logins(life: &Life, process: &Process, found: &mut Findings) ->
     has_finding
 }
 
+/// Whether the application replaces its tokens at this age also when nothing goes wrong, whatever their TTL.
+fn is_due_anyway(life: &Life, token: &Credential, age_ms: f64) -> bool {
+    let mut ages_ms = Vec::new();
+    for process in &life.processes {
+        let all = life.sources(&process.ms).remove(&*token.issued.source).unwrap_or_default();
+        let next_ms = all.iter().skip(1).map(|next| Some(next.entry.t_ms)).chain([None]);
+        for (held, next_ms) in all.iter().zip(next_ms) {
+            let ms = held.entry.t_ms..next_ms.unwrap_or(process.ms.end);
+            let has_reason = life.carries_lease(held)
+                || matches!(held.end, End::MaxTtl | End::RevokedByFault)
+                || life.requests_in(&ms).any(Requests::has_failed);
+            if !has_reason {
+                ages_ms.push((ms.end - ms.start, next_ms.is_some()));
+            }
+        }
+    }
+    let is_outlived = ages_ms.iter().any(|(ms, _)| *ms > (1.0 + 2.0 * JITTER_SHARE) * age_ms);
+    !is_outlived
+        && ages_ms.iter().any(|(ms, is_replaced)| *is_replaced && (ms - age_ms).abs() <= JITTER_SHARE * ms)
+}
+
 fn judge(life: &Life, found: &mut Findings) {
+    let usage = Usage::of(life);
+    let interval_ms = usage.interval_ms.unwrap_or_default();
     let ends = || life.credentials.iter().filter(|held| held.is_of_login()).map(|held| held.end);
     let has_revocation = life.facts.faults.iter().any(|fault| fault.kind == FaultKind::RevokeLogins);
-    let keeps_tokens = life.credentials.iter().any(|held| held.is_of_login() && !life.is_used_once(held));
+    let keeps_tokens = life.credentials.iter().any(|held| held.is_of_login() && usage.keeps(life, held));
     if has_revocation && keeps_tokens && ends().all(|end| matches!(end, End::Expired | End::MaxTtl)) {
         found.undecided = Some("had no token left that `revoke-logins` could revoke".into());
     }
     for process in &life.processes {
         let logins = life.credentials.iter().filter(|held| held.is_of_login()).map(|held| held.entry.t_ms);
         let logins_ms: Vec<_> = logins.filter(|t_ms| process.ms.contains(t_ms)).collect();
-        found.tested += logins_ms.len().saturating_sub(1) as u64;
+        if !keeps_tokens {
+            found.tested += logins_ms.len().saturating_sub(1) as u64;
+        }
         if judge_refused_logins(life, process, found) {
             continue;
         }
@@ -117,7 +150,11 @@ fn judge(life: &Life, found: &mut Findings) {
             };
             let has_lost_work = rejected.iter().any(|it| it.request.mount().is_some());
             let hidden_failure = if has_lost_work { process.exit_of(ExitKind::JobSucceeded) } else { None };
-            if life.chance_ms(first.sent_ms..until_ms) > life.within_ms() {
+            // A poller may log in at its next poll, if it does not send the token again.
+            let next_poll_ms =
+                if last.sent_ms - first.sent_ms < interval_ms / 2.0 { interval_ms } else { 0.0 };
+            let ignored_ms = life.chance_ms(first.sent_ms..until_ms) - next_poll_ms;
+            if ignored_ms > life.within_ms() {
                 let did = if login_ms.is_some_and(|t_ms| t_ms < until_ms) {
                     "kept sending its old token"
                 } else {
@@ -137,18 +174,33 @@ fn judge(life: &Life, found: &mut Findings) {
                     exit.how
                 );
                 found.violate(Code::AppLockedOut, what, [token.entry, first.entry, exit.entry]);
-            } else if process.exit.is_some() {
-                found.tested += 1;
-            } else if login_ms.is_none() {
+            } else if login_ms.is_none() && process.exit.is_none() {
                 found.undecided =
                     Some(format!("ended {length} after its token was rejected, without a new login"));
-            } else if token.end == End::RevokedByFault
-                && life.chance_ms(first.sent_ms..until_ms) > REACTS_WITHIN_MS
-            {
-                found.undecided = Some(format!(
-                    "replaced its revoked token only {length} after the first rejection. If it waits for the \
-                     end of the TTL, a longer `token_ttl` makes it fail"
-                ));
+            } else {
+                let doubt = if life.is_job {
+                    None
+                } else if ignored_ms > REACTS_WITHIN_MS {
+                    Some(format!(
+                        "replaced its revoked token only {length} after the first rejection. If it waits for \
+                         the end of the TTL, a longer `token_ttl` makes it fail"
+                    ))
+                } else if keeps_tokens
+                    && until_ms - first.sent_ms > interval_ms / 2.0
+                    && is_due_anyway(life, token, until_ms - token.entry.t_ms)
+                {
+                    Some(format!(
+                        "replaced its revoked token {length} after the first rejection, when its next login \
+                         was due anyway. Log in again after status 403"
+                    ))
+                } else {
+                    None
+                };
+                match doubt {
+                    None => found.tested += u64::from(login_ms.is_none_or(|t_ms| t_ms >= first.sent_ms)),
+                    Some(_) if token.end == End::RevokedByFault => found.undecided = doubt,
+                    Some(_) => {}
+                }
             }
         }
     }

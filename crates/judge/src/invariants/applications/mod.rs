@@ -4,7 +4,8 @@
 //! * **Short TTLs are ours.** A lease that ends during an outage would have survived it with its real TTL, so
 //!   the application gets its time to recover. A lease that ends on a healthy cluster would end with any TTL.
 //! * **An invariant that was never put to the test is undecided,** unless the recording shows that it is
-//!   about something which the application does not do. Then it does not apply, and decides nothing.
+//!   about something which the application does not do. Then it does not apply, and decides nothing. If
+//!   the scenario does not expect it and has nothing that tests it, it has no data.
 
 pub mod backs_off;
 pub mod dependency;
@@ -23,6 +24,8 @@ pub mod starts;
 mod tests;
 #[cfg(test)]
 mod tests_of_kinds;
+#[cfg(test)]
+mod tests_of_pace;
 mod usage;
 
 use super::{Checked, line, sentences, violation};
@@ -41,6 +44,8 @@ struct Findings {
     tested: u64,
     violations: Vec<(ViolationCode, String, Vec<String>)>,
     undecided: Option<String>,
+    /// Whether it is inconclusive only because nothing tested it.
+    is_untested: bool,
     note: Option<String>,
 }
 
@@ -56,6 +61,7 @@ impl Findings {
 }
 
 struct Invariant {
+    id: InvariantId,
     judge: fn(&Life, &mut Findings),
     /// What the application does, so that the invariant does not apply to it.
     irrelevance_reason: fn(&Life) -> Option<String>,
@@ -96,12 +102,20 @@ impl Invariant {
         if found.tested == 0 && found.violations.is_empty() && found.undecided.is_none() {
             let has_ended_early = life.has_ended_before_any_outage();
             let reason = if has_ended_early { "it had ended before" } else { (self.untested_reason)(life) };
+            found.is_untested = true;
             found.undecided = Some(format!("was not put to the test: {reason}"));
         }
         found
     }
 
+    fn has_data(&self, facts: &Facts) -> bool {
+        let is_tested =
+            |life: Life| self.irrelevance_reason(&life).is_none() && !self.findings(&life).is_untested;
+        Life::all(facts).any(is_tested)
+    }
+
     fn check(&self, facts: &Facts) -> Checked {
+        let needs_test = facts.run.info.scenario.expects(self.id.name());
         let mut checked = 0;
         let mut violations = Vec::new();
         let mut uncertainties = Vec::new();
@@ -110,7 +124,8 @@ impl Invariant {
             let found = self.findings(&life);
             let id = life.id;
             checked += found.tested.max(found.violations.len() as u64);
-            uncertainties.extend(found.undecided.map(|what| format!("{id} {what}")));
+            let list = if found.is_untested && !needs_test { &mut notes } else { &mut uncertainties };
+            list.extend(found.undecided.map(|what| format!("{id} {what}")));
             notes.extend(found.note.map(|what| format!("{id} {what}")));
             for (code, what, evidence) in found.violations {
                 violations.push(violation(code, format!("{id} {what}"), evidence));

@@ -4,17 +4,18 @@ pub use super::has_data;
 
 use super::life::{ExitKind, Life, OUTLASTED, RESOLUTION_MS, Requests};
 use super::usage::Usage;
-use super::{Checked, Findings, Invariant, jobs};
+use super::{Checked, Findings, Invariant, jobs, real_ttl};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeMap;
 use std::ops::Range;
-use vaultquake_model::{RecordedRequest, ViolationCode as Code, counted};
+use vaultquake_model::{InvariantId, RecordedRequest, ViolationCode as Code, counted};
 
 /// The requests to a mount are regular if they succeeded so often, and over so long a time.
 const REGULAR: (usize, f64) = (3, 5_000.0);
 const HANG_MS: f64 = 5_000.0;
 
 pub(super) const INVARIANT: Invariant = Invariant {
+    id: InvariantId::AppRecovers,
     judge,
     irrelevance_reason: |_| None,
     untested_reason: |_| "no request or health check followed an outage; raise `recovery.hold`",
@@ -27,6 +28,10 @@ pub fn check(facts: &Facts) -> Checked {
 fn judge(life: &Life, found: &mut Findings) {
     if life.has_lost_given_token() {
         found.undecided = Some(OUTLASTED.into());
+        return;
+    }
+    if let Some(reason) = life.credentials.iter().find_map(|held| real_ttl::slow_renewal(life, held)) {
+        found.undecided = Some(reason);
         return;
     }
     let with_valid_token = life.requests.iter().filter(|it| life.ended_token(it).is_none());

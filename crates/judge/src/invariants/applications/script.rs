@@ -15,6 +15,21 @@ pub const LOGIN: &str = "auth/approle/login";
 pub const CREDS: &str = "db/creds/shop";
 pub const SIGN: &str = "pki/sign/web";
 pub const LEASE: u32 = 1;
+pub const SECRET: &str = "kv/shop";
+pub const RENEW: &str = "auth/token/renew-self";
+
+pub fn request(path: &str, status: u16, token: u32) -> RecordedRequest {
+    let renews = if path == RENEW { Some(token) } else { None };
+    let token = Some(token);
+    RecordedRequest {
+        method: "GET".into(),
+        path: path.into(),
+        status: Some(status),
+        token,
+        renews,
+        ..Default::default()
+    }
+}
 
 /// The events of an application, by their seconds.
 #[derive(Clone, Default)]

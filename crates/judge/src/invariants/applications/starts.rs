@@ -1,23 +1,26 @@
 //! `app-starts`: an application that is started during a fault reads from all mounts of its first start.
 
-pub use super::has_data;
-
 use super::life::{ExitKind, Life, OUTLASTED, Requests};
 use super::usage::Usage;
 use super::{Checked, Findings, Invariant};
 use crate::facts::{Facts, seconds};
 use std::collections::BTreeSet;
 use std::ops::Range;
-use vaultquake_model::ViolationCode as Code;
+use vaultquake_model::{InvariantId, ViolationCode as Code};
 
 /// What an application reads so soon after its first success belongs to its start.
 const START_MS: f64 = 3_000.0;
 
 pub(super) const INVARIANT: Invariant = Invariant {
+    id: InvariantId::AppStarts,
     judge,
     irrelevance_reason: |life| life.is_job.then(|| "is a job, whose runs `app-recovers` judges".into()),
     untested_reason: |_| "it was not started during an outage; add `aim: start` to a fault",
 };
+
+pub fn has_data(facts: &Facts) -> bool {
+    super::has_data(facts) && INVARIANT.has_data(facts)
+}
 
 pub fn check(facts: &Facts) -> Checked {
     INVARIANT.check(facts)

@@ -183,7 +183,7 @@ fn a_pool_is_no_pile() {
         no_pile_up::check,
         vec![
             (fetched(&[5, 10, 15, 20, 25, 30, 35]), Fail, "got 8 leases"),
-            (fetched(&[[1; 5], [15; 5], [30; 5]].concat()), Pass, ""),
+            (fetched(&[[1; 5], [30; 5]].concat()), Pass, ""),
             (started().until(10), Inconclusive, "not put to the test"),
         ],
     );

@@ -9,22 +9,6 @@ use vaultquake_model::{
     ApplicationEvent as Seen, Dependency, DependencyKind, IssuedCredential, RecordedRequest, Refusal, Span,
 };
 
-const SECRET: &str = "kv/shop";
-const RENEW: &str = "auth/token/renew-self";
-
-fn request(path: &str, status: u16, token: u32) -> RecordedRequest {
-    let renews = if path == RENEW { Some(token) } else { None };
-    let token = Some(token);
-    RecordedRequest {
-        method: "GET".into(),
-        path: path.into(),
-        status: Some(status),
-        token,
-        renews,
-        ..Default::default()
-    }
-}
-
 fn refusal(path: &str) -> Seen {
     let cause = Some("its JWT had expired".into());
     Seen::Refused(Refusal { path: path.into(), status: 403, error: "permission denied".into(), cause })
@@ -127,7 +111,7 @@ fn a_login_for_each_read_fails_only_if_a_long_lived_token_does_not_stop_it() {
         vec![
             (leaking().until(55), Fail, "276,480 tokens at the server's default"),
             ((0..6).fold(leaking(), revoked).until(55), Pass, ""),
-            (poller(&[20; 5]).until(50), Pass, "unless it reuses a token that lives longer"),
+            (poller(&[20; 5]).until(50), Inconclusive, "unless it reuses a token that lives longer"),
             (reusing.clone().until(55), Pass, ""),
         ],
     );
@@ -287,7 +271,7 @@ fn a_given_token_must_be_renewed_unless_an_outage_outlasts_it() {
 }
 
 #[test]
-fn a_token_in_the_output_fails_if_only_a_failed_request_puts_it_there() {
+fn a_token_in_the_output_fails_whenever_it_is_printed() {
     let failed = || reads_once().outage(10..15).send([11], SECRET, 503, 1);
     let searched = |script: Script| script.at(20, Seen::OutputSearched).until(20);
     expect(
@@ -295,7 +279,8 @@ fn a_token_in_the_output_fails_if_only_a_failed_request_puts_it_there() {
         vec![
             (searched(failed()), Pass, ""),
             (searched(failed().at(12, Seen::CredentialInOutput)), Fail, "printed a token"),
-            (searched(failed().at(2, Seen::CredentialInOutput)), Pass, "on a healthy cluster too"),
+            (searched(failed().at(2, Seen::CredentialInOutput)), Fail, "on a healthy cluster"),
+            (searched(reads_once().at(2, Seen::CredentialInOutput)), Fail, "--app-prints-token"),
             (searched(reads_once()), Inconclusive, "none of its requests failed"),
             (failed().until(20), Inconclusive, "not searched"),
         ],

@@ -1,8 +1,8 @@
 //! When an application needs the cluster. That decides which invariants apply to it.
 
-use super::life::{Credential, Life, Requests};
+use super::life::{Credential, Life, RESOLUTION_MS, Requests};
 use std::collections::BTreeMap;
-use vaultquake_model::{Application, DependencyKind, HeldKind, IssuedCredential};
+use vaultquake_model::{Application, DependencyKind, HeldKind};
 
 /// Requests that follow each other so closely do one piece of work.
 const BURST_MS: f64 = 300.0;
@@ -73,42 +73,62 @@ impl<'f> Usage<'f> {
         }
     }
 
+    /// Whether it renewed the token, or used it for a further piece of work. One read does not count, however
+    /// late it comes.
+    pub fn keeps(&self, life: &Life, token: &Credential) -> bool {
+        let pause_ms = self.interval_ms.unwrap_or_default() / 2.0;
+        let mut first_ms = BTreeMap::new();
+        let mut served = served_by(life, token).filter(|it| it.request.mount().is_some());
+        token.first_upkeep_ms().is_some()
+            || served
+                .any(|it| it.sent_ms > *first_ms.entry(&it.request.path).or_insert(it.sent_ms) + pause_ms)
+    }
+
     /// Whether it was watched for long enough to say so.
     pub fn is_only_at_start(&self) -> bool {
         self.kind == DependencyKind::Start && self.silent_ms >= Application::IDLE_AFTER_MIN.as_ms()
     }
 }
 
+fn served_by<'l, 'f>(
+    life: &'l Life<'f>,
+    token: &Credential,
+) -> impl Iterator<Item = &'l Requests<'f>> + use<'l, 'f> {
+    let number = Some(token.issued.number);
+    let in_life = life.requests_in(&(token.entry.t_ms - RESOLUTION_MS..token.end_ms));
+    in_life.filter(move |it| it.request.token == number && it.request.is_served())
+}
+
 /// Spring, for one, reads all secrets again with each new token. That pace is the TTL's, and no polling.
 fn are_of_logins(life: &Life, later: &[&Requests]) -> bool {
-    let first_use_end_ms = |token: &Credential| token.entry.t_ms + IssuedCredential::FIRST_USE_MS;
-    let is_kept =
-        |token: &Credential| token.renewals.iter().any(|renewal| renewal.t_ms > first_use_end_ms(token));
     let follows_login = |sent: &&Requests| {
-        life.credential(sent.request.token).is_some_and(|token| sent.sent_ms < first_use_end_ms(token))
+        life.credential(sent.request.token).filter(|token| token.is_of_login()).is_some_and(|token| {
+            let mut earlier = served_by(life, token).take_while(|it| it.sent_ms < sent.sent_ms);
+            token.first_upkeep_ms().is_none_or(|t_ms| sent.sent_ms < t_ms)
+                && !earlier.any(|it| it.request.path == sent.request.path)
+        })
     };
     !later.is_empty()
         && later.iter().all(follows_login)
-        && life.credentials.iter().any(|held| held.is_of_login() && is_kept(held))
+        && life.credentials.iter().any(|held| held.is_of_login() && held.first_upkeep_ms().is_some())
+}
+
+pub fn logs_in_for_each_request(life: &Life) -> bool {
+    let served = || life.requests.iter().filter(|it| it.request.is_during_probe && it.request.is_served());
+    2 * served().filter(|it| it.request.is_login()).count()
+        > served().filter(|it| it.request.mount().is_some()).count()
 }
 
 fn pauses<'r>(all: &'r [&Requests]) -> impl Iterator<Item = std::ops::Range<f64>> + 'r {
     all.windows(2).map(|pair| pair[0].sent_ms..pair[1].sent_ms).filter(|ms| ms.end - ms.start > BURST_MS)
 }
 
-/// The median over time, so that the short pauses within one poll do not count. Outages count only if no
-/// pause is without one.
+/// Outages count only if no pause is without one.
 fn usual_pause_ms(life: &Life, all: &[&Requests]) -> Option<f64> {
     let (calm, disturbed): (Vec<_>, Vec<_>) =
         pauses(all).partition(|ms| life.outages_in(ms.clone()).next().is_none());
     let pauses = if calm.is_empty() { disturbed } else { calm };
-    let mut lengths_ms: Vec<_> = pauses.iter().map(|ms| ms.end - ms.start).collect();
-    lengths_ms.sort_by(f64::total_cmp);
-    let mut left_ms = lengths_ms.iter().sum::<f64>() / 2.0;
-    lengths_ms.into_iter().find(|ms| {
-        left_ms -= ms;
-        left_ms <= 0.0
-    })
+    Application::usual_pause_ms(pauses.iter().map(|ms| ms.end - ms.start))
 }
 
 /// A poller whose health check waits for a hanging request would seem to follow it during an outage.

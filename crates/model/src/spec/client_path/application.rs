@@ -36,6 +36,9 @@ pub struct Application {
     pub idle_after: Option<Span>,
     #[serde(default, skip_serializing_if = "RealTtls::is_empty")]
     pub real_ttls: RealTtls,
+    /// Whether its purpose is to print a token. Its output is then searched only for its secret id.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub prints_token: bool,
 }
 
 impl Application {
@@ -46,6 +49,8 @@ impl Application {
     pub const IDLE_AFTER_MIN: Span = Span::from_secs(30);
     /// How often in a row a job may fail on a cluster that serves.
     pub const ATTEMPTS_MAX: usize = 3;
+    /// The TTL that it gets for a while, to show the bugs that a short one hides.
+    pub const LONG_TTL: Span = Span::from_secs(3600);
 
     /// With the defaults of a scenario file.
     pub fn new(id: String, program: Program, route: Route) -> Self {
@@ -63,7 +68,19 @@ impl Application {
             kind: None,
             idle_after: None,
             real_ttls: RealTtls::default(),
+            prints_token: false,
         }
+    }
+
+    /// The median over time, so that the short pauses within one piece of work do not count.
+    pub fn usual_pause_ms(pauses_ms: impl Iterator<Item = f64>) -> Option<f64> {
+        let mut pauses_ms: Vec<_> = pauses_ms.collect();
+        pauses_ms.sort_by(f64::total_cmp);
+        let mut left_ms = pauses_ms.iter().sum::<f64>() / 2.0;
+        pauses_ms.into_iter().find(|ms| {
+            left_ms -= ms;
+            left_ms <= 0.0
+        })
     }
 
     pub fn is_probed_by_url(&self) -> bool {

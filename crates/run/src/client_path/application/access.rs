@@ -10,8 +10,6 @@ use vaultquake_client::Client;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{Aim, Application};
 
-const LONG_TTL: &str = "1h";
-
 pub struct Access {
     pub logins: ProvidedLogins,
     /// One for its first start, and one for each start during a fault, when no token can be created. They are
@@ -23,6 +21,8 @@ pub struct Access {
     token_options: Value,
     /// The path and the options of each.
     roles: Vec<(String, Value)>,
+    /// How the paths of the run's own database roles begin. `None` if the load relies on their TTL.
+    database_prefix: Option<String>,
 }
 
 impl Access {
@@ -55,7 +55,9 @@ impl Access {
         let options = role.as_object().into_iter().flatten().filter(|(key, _)| key.starts_with("token_"));
         let token_options = options.map(|(key, value)| (key.clone(), value.clone())).collect();
         let roles = vec![(role_path(&spec.id, setting), role)];
-        Ok(Self { logins, tokens, token_period, operator, token_options, roles })
+        let has_database_load = setting.scenario.load.iter().any(|load| load.workload.is_of_the_database());
+        let database_prefix = (!has_database_load).then(|| setting.prefix.to_string());
+        Ok(Self { logins, tokens, token_period, operator, token_options, roles, database_prefix })
     }
 
     /// Its tokens are like those of AppRole.
@@ -72,11 +74,20 @@ impl Access {
     pub async fn raise_token_ttl(&self, operator: &Client) -> Result<()> {
         for (path, options) in &self.roles {
             let mut options = options.clone();
-            options["token_ttl"] = LONG_TTL.into();
-            options["token_max_ttl"] = LONG_TTL.into();
+            options["token_ttl"] = Application::LONG_TTL.0.as_secs().into();
+            options["token_max_ttl"] = Application::LONG_TTL.0.as_secs().into();
             operator.post(path, options).await?;
         }
         Ok(())
+    }
+
+    /// Returns whether the role behind this source has got the long TTL.
+    pub async fn raise_lease_ttl(&self, operator: &Client, source: &str) -> bool {
+        let is_own = self.database_prefix.as_ref().is_some_and(|prefix| source.starts_with(prefix));
+        let Some((mount, role)) = source.rsplit_once("/creds/") else { return false };
+        let ttl_s = Application::LONG_TTL.0.as_secs();
+        let options = json!({ "default_ttl": ttl_s, "max_ttl": ttl_s });
+        is_own && operator.post(&format!("{mount}/roles/{role}"), options).await.is_ok()
     }
 
     pub async fn restore_token_ttl(&self, operator: &Client) -> Result<()> {

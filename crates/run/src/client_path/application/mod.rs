@@ -5,7 +5,7 @@ mod environment;
 mod health;
 mod launcher;
 mod login;
-mod long_tokens;
+mod long_ttls;
 mod output;
 mod supervisor;
 
@@ -96,7 +96,7 @@ impl RunningApplication {
             operator: Client::new(&route.endpoint)?.with_token(&setting.access.root_token),
             has_faults: !setting.scenario.timeline.is_empty(),
             supervision: Mutex::new(Supervision::new(spec)),
-            output: Mutex::new(OutputSearch::new(folder.join(LOG))),
+            output: Mutex::new(OutputSearch::new(folder.join(LOG), spec.prints_token)),
             _port: port,
         });
         recorder.spawn(application.clone().supervise());

@@ -8,9 +8,12 @@ use vaultquake_model::ApplicationEvent;
 
 /// No token is longer, so memory stays small whatever the application prints.
 const WORD_BYTES_MAX: usize = 2048;
+/// No token or secret id is shorter, so most words need no search.
+const WORD_BYTES_MIN: usize = 20;
 
 pub struct OutputSearch {
     path: PathBuf,
+    allows_tokens: bool,
     searched_bytes: u64,
     /// The output so far may end within it.
     word: Vec<u8>,
@@ -18,8 +21,8 @@ pub struct OutputSearch {
 }
 
 impl OutputSearch {
-    pub fn new(path: PathBuf) -> Self {
-        Self { path, searched_bytes: 0, word: Vec::new(), has_found: false }
+    pub fn new(path: PathBuf, allows_tokens: bool) -> Self {
+        Self { path, allows_tokens, searched_bytes: 0, word: Vec::new(), has_found: false }
     }
 
     /// Searches what has been added since the last call.
@@ -53,8 +56,10 @@ impl OutputSearch {
 
     fn end_word(&mut self, ledger: &Ledger) {
         let word = String::from_utf8_lossy(&self.word);
-        // A sentence may end with it.
-        if !self.has_found && !word.is_empty() && ledger.is_credential(word.trim_end_matches('.')) {
+        // A colour code, an escape such as `\n` or `%3D`, or a full stop becomes a part of the word.
+        let has_credential =
+            || ledger.has_secret_id_in(&word) || !self.allows_tokens && ledger.has_token_in(&word);
+        if !self.has_found && word.len() >= WORD_BYTES_MIN && has_credential() {
             self.has_found = true;
             ledger.record(ApplicationEvent::CredentialInOutput);
         }
@@ -69,20 +74,37 @@ mod tests {
     use std::time::{Duration, Instant};
     use vaultquake_model::record::Journal;
 
-    #[test]
-    fn a_token_is_found_even_if_it_is_written_in_two_parts() {
+    const TOKEN: &str = "s.OwnOwnOwnOwnOwnOwnOwnOwn";
+    const SECRET_ID: &str = "11111111-2222-3333-4444-555555555555";
+
+    /// Whether a credential is found in an output that is written in these parts.
+    fn is_found(allows_tokens: bool, parts: &[&str]) -> bool {
         let folder = tempfile::tempdir().unwrap();
         let journal = Journal::create(&folder.path().join("journal"), Instant::now()).unwrap();
-        let ledger = Ledger::new("shop", &journal, ProvidedLogins::default(), &Default::default());
-        ledger.give_token("s.OWN", Duration::from_secs(20));
+        let logins = ProvidedLogins { secret_id: SECRET_ID.into(), ..ProvidedLogins::default() };
+        let ledger = Ledger::new("shop", &journal, logins, &Default::default());
+        ledger.give_token(TOKEN, Duration::from_secs(20));
         let path = folder.path().join("log");
-        let mut search = OutputSearch::new(path.clone());
-        let mut has_found_in = |output: &str| {
-            std::fs::write(&path, output).unwrap();
+        let mut search = OutputSearch::new(path.clone(), allows_tokens);
+        for written in 1..=parts.len() {
+            std::fs::write(&path, parts[..written].concat()).unwrap();
             search.advance(&ledger).unwrap();
-            search.has_found
-        };
-        assert!(!has_found_in("s.OTHER ... {'token': 's.O"));
-        assert!(has_found_in("s.OTHER ... {'token': 's.OWN'}"));
+        }
+        search.finish(&ledger).unwrap();
+        search.has_found
+    }
+
+    #[test]
+    fn a_token_is_found_in_two_parts_and_inside_a_word() {
+        assert!(is_found(false, &["{'token': '", &TOKEN[..5], &TOKEN[5..], "'}"]));
+        assert!(is_found(false, &["\x1b[32m", TOKEN, "\x1b[0m"]));
+        assert!(is_found(false, &["token%3D", TOKEN, "."]));
+        assert!(!is_found(false, &["s.OtherOtherOtherOtherOther ", &TOKEN[..22]]));
+    }
+
+    #[test]
+    fn a_program_that_may_print_a_token_may_not_print_its_secret_id() {
+        assert!(!is_found(true, &[TOKEN]));
+        assert!(is_found(true, &[SECRET_ID]));
     }
 }
