@@ -1,5 +1,6 @@
 //! What a client may conclude from a response, or from none.
 
+use crate::login_response::Login;
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use hyper::header::HeaderName;
@@ -23,8 +24,8 @@ pub struct OperationResult {
     pub request: Option<Box<str>>,
     pub ttl_s: Option<u64>,
     /// What a login returned. It is never recorded.
-    pub token: Option<String>,
-    /// Set if the response contains what belongs to another request, and no other field shows that.
+    pub login: Option<Box<Login>>,
+    /// Set if the response has wrong content, and no other field shows that.
     pub foreign: Option<ForeignContent>,
 }
 
@@ -42,7 +43,7 @@ impl OperationResult {
             subject: None,
             request: None,
             ttl_s: None,
-            token: None,
+            login: None,
             foreign: None,
         }
     }

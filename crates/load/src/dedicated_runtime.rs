@@ -16,13 +16,24 @@ pub struct DedicatedRuntime {
 
 impl DedicatedRuntime {
     pub fn start(name: &str) -> io::Result<Self> {
+        Self::prepared_by(name, || {
+            priority::raise_thread_priority();
+            // By default the kernel ends a sleep 50 µs late, which would count as latency.
+            let _ = rustix::thread::set_current_timer_slack(Some(std::num::NonZeroU64::MIN));
+        })
+    }
+
+    /// For tasks that time nothing, and so need no higher priority.
+    pub(crate) fn in_background(name: &str) -> io::Result<Self> {
+        Self::prepared_by(name, || {})
+    }
+
+    fn prepared_by(name: &str, prepare: fn()) -> io::Result<Self> {
         let runtime = Builder::new_current_thread().enable_all().build()?;
         let handle = runtime.handle().clone();
         let (end, ended) = oneshot::channel::<()>();
         std::thread::Builder::new().name(name.to_owned()).spawn(move || {
-            priority::raise_thread_priority();
-            // By default the kernel ends a sleep 50 µs late, which would count as latency.
-            let _ = rustix::thread::set_current_timer_slack(Some(std::num::NonZeroU64::MIN));
+            prepare();
             let _ = runtime.block_on(ended);
         })?;
         Ok(Self { handle, _end: end })

@@ -4,6 +4,8 @@
 //! The path of a key contains a tenant's id and is not secret. Values come from the operating system's
 //! generator, never from the run's seed, because the seed is in shareable files.
 
+use super::issued_secrets::IssuedSecrets;
+use super::login_response::Grant;
 use super::mount_paths::KvMount;
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -13,7 +15,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::OnceLock;
 use vaultquake_cluster::backend::TenantAccess;
-use vaultquake_model::Writer;
+use vaultquake_cluster::bootstrap::tenant_policies;
+use vaultquake_model::{AppRole, Writer};
 
 /// The number of keys for each purpose.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,7 +43,15 @@ pub struct Keyspace {
     value_bytes: usize,
     /// The data paths of the shared keys. To build one takes as many allocations as the rest of a read.
     shared_paths: Vec<OnceLock<String>>,
+    /// What the role of each tenant gives its tokens. Empty if the roles are not known.
+    grants: Vec<Grant>,
+    pub(crate) issued: IssuedSecrets,
 }
+
+/// The hexadecimal digits that follow the canary in a value.
+const RANDOM_DIGITS: usize = 32;
+/// In the value of a key, so many of those digits are random. The others are a digest of them and the key.
+const UNIQUE_DIGITS: usize = 24;
 
 /// The reverse: the part and the key of a path below `mount`, if it belongs to a key.
 pub fn key_of_path<'p>(mount: &str, path: &'p str) -> Option<(&'p str, u32)> {
@@ -93,12 +104,27 @@ impl Keyspace {
             salt: rand::rng().random(),
             value_bytes: 0,
             shared_paths: vec![OnceLock::new(); plan.shared as usize],
+            grants: Vec::new(),
+            issued: IssuedSecrets::default(),
         }
     }
 
     /// Uses `token` for writes if the mount says that operators write.
     pub fn with_operator(self, token: &str) -> Self {
         Self { operator_token: token.to_owned(), ..self }
+    }
+
+    /// Says which role the tenants have. `prefix` is the beginning of every name on an attached cluster.
+    #[doc(hidden)]
+    pub fn with_role(self, role: &AppRole, prefix: &str) -> Self {
+        let policies = self.tenants.iter().map(|tenant| tenant_policies(role, prefix, &tenant.tenant_id));
+        Self { grants: policies.map(|policies| Grant::new(policies, role.token_ttl)).collect(), ..self }
+    }
+
+    /// The passwords and private keys to search the servers' files for, each with the words for its kind.
+    #[doc(hidden)]
+    pub fn take_issued_secrets(&self) -> Vec<(&'static str, String)> {
+        self.issued.take()
     }
 
     pub fn with_value_size(self, bytes: usize) -> Self {
@@ -132,6 +158,11 @@ impl Keyspace {
 
     pub fn tenant(&self, key: u32) -> &TenantAccess {
         &self.tenants[key as usize % self.tenants.len()]
+    }
+
+    /// What the role of the key's tenant gives its tokens.
+    pub(crate) fn grant(&self, key: u32) -> Option<&Grant> {
+        self.grants.get(key as usize % self.tenants.len())
     }
 
     /// The token that may write and remove a key.
@@ -225,7 +256,6 @@ impl Keyspace {
     /// does not count.
     #[doc(hidden)]
     pub fn shows_only_foreign_values(&self, text: &str, is_own: impl Fn(&str) -> bool) -> bool {
-        const RANDOM_DIGITS: usize = 32;
         let start = format!("{}-", self.canary);
         let whole = |(at, _)| {
             let value: &str = text.get(at..at + start.len() + RANDOM_DIGITS)?;
@@ -244,7 +274,38 @@ impl Keyspace {
 
     /// The same for a key. The failover probe writes a hundred times a second, so its values stay small.
     pub(crate) fn fresh_value_for(&self, key: u32) -> String {
-        self.fresh_value_of(if key < self.probe(0) { self.value_bytes } else { 0 })
+        let mut value = self.fresh_value_of(if key < self.probe(0) { self.value_bytes } else { 0 });
+        let digits = self.owner_digits();
+        let owner = self.owner_mark(key, &value[..digits.start]);
+        value.replace_range(digits, &owner);
+        value
+    }
+
+    /// Whether [`Self::fresh_value_for`] has made the value for this key. That needs no list of values.
+    pub(crate) fn is_value_of(&self, key: u32, value: &str) -> bool {
+        let digits = self.owner_digits();
+        let size = if key < self.probe(0) { self.value_bytes.max(digits.end) } else { digits.end };
+        value.len() == size
+            && value.is_ascii()
+            && value[digits.clone()] == self.owner_mark(key, &value[..digits.start])
+            && value[digits.end..].bytes().all(|byte| byte == b'x')
+    }
+
+    /// Whether the text has any value of this run.
+    pub(crate) fn has_value(&self, text: &str) -> bool {
+        self.shows_only_foreign_values(text, |_| false)
+    }
+
+    /// Where a value shows its key.
+    fn owner_digits(&self) -> Range<usize> {
+        let start = self.canary.len() + 1;
+        start + UNIQUE_DIGITS..start + RANDOM_DIGITS
+    }
+
+    fn owner_mark(&self, key: u32, unique: &str) -> String {
+        let mut digest = self.digest(format!("{key} {unique}"));
+        digest.truncate(RANDOM_DIGITS - UNIQUE_DIGITS);
+        digest
     }
 
     /// The digest of a value that a response contains as base64; `None` if it is not valid base64.

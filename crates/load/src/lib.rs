@@ -18,8 +18,10 @@
 //! **Secrets.** The history holds the number of a key, its version and a keyed digest of the value. Values
 //! come from the operating system's generator and never from the seed, which is public. All values of a run
 //! begin with one canary, so a leak can be searched for. Lease ids and passwords stay in memory, ciphertexts
-//! too or in the private folder, and the private keys of certificates are dropped with the response that
-//! brings them.
+//! too or in the private folder. The first passwords and private keys are kept for the search for leaks.
+//!
+//! **Wrong content.** The history has no tokens, keys or lists. So each workload compares those itself, and
+//! the engine writes the kind of a mismatch to the journal. The operation still counts as served.
 //!
 //! **Number of keys.** A KV v2 mount keeps ten versions. The number of keys follows from the planned writes,
 //! so that no key gets more than about seven and every acknowledged write can be read back.
@@ -71,8 +73,11 @@ mod dedicated_runtime;
 mod engine;
 mod failover_probe;
 mod issued_certificates;
+mod issued_secrets;
 mod keyspace;
+mod login_response;
 mod mount_paths;
+mod password_trials;
 mod ramp;
 mod schedule;
 mod stored_ciphertexts;
@@ -86,6 +91,7 @@ pub use engine::{LoadEngine, RemoteRunner, RunningLoad, longest_ramp, serve_run}
 pub use failover_probe::FailoverProbe;
 pub use issued_certificates::{Certificate, Certificates};
 pub use keyspace::{Keyspace, KeyspacePlan, key_of_path, key_of_value_path};
+pub use login_response::Grant;
 pub use mount_paths::{KvMount, Mounts, PkiMount, TransitMount};
 pub use schedule::{Rhythm, Schedule};
 pub use stored_ciphertexts::{Ciphertext, Ciphertexts};

@@ -7,7 +7,9 @@
 
 use super::{Checked, line, sentences, violation};
 use crate::facts::Facts;
-use vaultquake_model::{Action, ActionEnded, ActionKind, Entry, Event, Target, ViolationCode as Code};
+use vaultquake_model::{
+    Action, ActionEnded, ActionKind, Entry, Event, Target, ViolationCode as Code, is_forbidden_access,
+};
 
 /// The effects of a fault can show this long after its heal.
 const FELT_FOR_MS: f64 = 5_000.0;
@@ -51,11 +53,6 @@ pub fn check(facts: &Facts) -> Checked {
         }
     }
     Checked::new(checked, uncertainties, violations)
-}
-
-/// Whether a request that should have been refused has succeeded, or has got past the policies.
-pub(super) fn is_forbidden_access(expected: Option<u16>, status: Option<u16>) -> bool {
-    matches!((expected, status), (Some(400..500), Some(200..300)) | (Some(401 | 403), Some(404 | 405)))
 }
 
 /// A slow node times out, returns 5xx during an election, and 412 while it is behind.

@@ -3,12 +3,13 @@
 //! The nodes were queried until they responded as expected or the time was over, so the last response counts.
 //! A node that did not respond at all is silent, not wrong.
 
-use super::actions::{can_come_from_slowness, is_forbidden_access};
+use super::actions::can_come_from_slowness;
 use super::{Checked, line, violation};
 use crate::facts::Facts;
 use std::collections::BTreeMap;
 use vaultquake_model::{
     Assertion, Entry, Event, NodeAnswered, NodeId, NodeSelector, Role, Violation, ViolationCode as Code,
+    is_forbidden_access,
 };
 
 type Responses<'f> = BTreeMap<&'f NodeId, (&'f Entry, &'f NodeAnswered)>;

@@ -1,8 +1,10 @@
 //! Runs the loads of a scenario, on threads that do nothing else.
 
+mod lane;
 mod pause;
 mod remote;
 mod remote_worker;
+mod response_checks;
 mod ticker;
 
 pub use remote::RemoteRunner;
@@ -23,7 +25,11 @@ use super::workload::plan::LoadPlan;
 use super::workload::request::{RecordedWork, RequestWork};
 use super::workload::{kv1_write, kv2_write, program};
 use crate::dedicated_runtime::DedicatedRuntime;
+use crate::login_response::Login;
+use crate::password_trials::PasswordTrials;
+use lane::Lane;
 use remote::Shares;
+use response_checks::{ResponseChecks, TokenLookups};
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::path::Path;
@@ -37,8 +43,8 @@ use vaultquake_client::{LoadClient, PreparedRequest};
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_model::record::Journal;
 use vaultquake_model::{
-    Connections, ErrorKind, Event, ForeignContent, ForeignResponse, Load, NodeId, Operation, Outcome,
-    RatePlan, Route, Workload,
+    Connections, ErrorKind, Event, ForeignContent, Load, NodeId, Operation, Outcome, RatePlan, Route,
+    Workload,
 };
 
 /// The number of logical clients. Each of them takes part in every load and expects to read what it wrote.
@@ -78,7 +84,9 @@ pub struct LoadEngine {
     probe_attempts: AtomicU32,
     in_flight: AtomicUsize,
     lacks_stock: AtomicBool,
-    foreign_responses: AtomicUsize,
+    checks: ResponseChecks,
+    /// Started by the first load of the database. The last passwords are tried after the load has stopped.
+    password_trials: Arc<OnceLock<Arc<PasswordTrials>>>,
     /// Set once it is reported that this machine has no socket left, or that its proxy failed.
     exhausted: AtomicBool,
     /// The keys with an acknowledged write, and the newest acknowledged version of each.
@@ -103,47 +111,6 @@ pub struct RunningLoad {
     _threads: Vec<DedicatedRuntime>,
 }
 
-struct Lane {
-    index: u16,
-    op: Workload,
-    route: Route,
-    router: Router,
-    /// The service that the requests go through instead of a node.
-    service: Option<(NodeId, Arc<LoadClient>)>,
-    /// One for each node.
-    clients: Vec<Arc<LoadClient>>,
-    work: Arc<dyn WorkloadDriver>,
-    meter: Option<StageMeter>,
-    /// One for each node, or one for the service. A ramp has none, because its meter limits it.
-    limits: Vec<ConnectionLimit>,
-}
-
-impl Lane {
-    /// Sends one request when the limit of its node allows it. The deadline counts from the intended start,
-    /// like the latency.
-    async fn send(
-        &self,
-        node: usize,
-        client: &LoadClient,
-        draw: u64,
-        due_at: Instant,
-    ) -> Option<OperationResult> {
-        let limit = self.limits.get(node);
-        let deadline = self.work.deadline();
-        if let Some(limit) = limit
-            && let Err(cut_off) = limit.enter(due_at + deadline).await
-        {
-            let unsent = OperationResult::new(Outcome::Failed, Some(ErrorKind::ConnectTimeout));
-            return Some(OperationResult { subject: Some(cut_off.name().into()), ..unsent });
-        }
-        let done = self.work.run(client, draw, deadline.saturating_sub(due_at.elapsed())).await;
-        if let Some(limit) = limit {
-            limit.leave(done.as_ref().and_then(|done| done.error));
-        }
-        done
-    }
-}
-
 impl LoadEngine {
     pub fn new(
         view: Arc<ClusterView>,
@@ -157,6 +124,7 @@ impl LoadEngine {
             keys,
             ciphertexts: Arc::default(),
             certificates: Arc::default(),
+            checks: ResponseChecks::new(journal.clone()),
             journal,
             kept: clients.iter().map(|client| Arc::new(client.apart())).collect(),
             fresh: clients.iter().map(|client| Arc::new(client.without_keep_alive())).collect(),
@@ -170,7 +138,7 @@ impl LoadEngine {
             probe_attempts: AtomicU32::new(0),
             in_flight: AtomicUsize::new(0),
             lacks_stock: AtomicBool::new(false),
-            foreign_responses: AtomicUsize::new(0),
+            password_trials: Arc::default(),
             exhausted: AtomicBool::new(false),
             written: Mutex::default(),
             last_write_ack_us: AtomicU64::new(0),
@@ -196,7 +164,13 @@ impl LoadEngine {
         self.requests.lock().unwrap().insert(load, Arc::new(work));
     }
 
-    /// The same for a load that sends these requests at recorded times, instead of at its rate.
+    /// Records a wrong response to the request with which a load was tried before its start.
+    #[doc(hidden)]
+    pub fn record_wrong_trial(&self, op: Workload, load: usize, node: &NodeId, content: ForeignContent) {
+        self.checks.record(op, load.try_into().ok(), Some(node), content);
+    }
+
+    /// Says which requests a load sends at recorded times, instead of at its rate.
     pub fn set_recording(&self, load: usize, requests: Vec<PreparedRequest>, rhythm: Rhythm) {
         self.requests.lock().unwrap().insert(load, Arc::new(RecordedWork::new(requests)));
         self.rhythms.lock().unwrap().insert(load, rhythm);
@@ -251,6 +225,9 @@ impl LoadEngine {
                 let due = Instant::now();
                 let Some(done) = work.run(&client, number, DEADLINE).await else { continue };
                 missing += usize::from(done.outcome != Outcome::Ok);
+                if let Some(content) = done.foreign {
+                    self.checks.record(op, None, Some(self.view.id(leader)), content);
+                }
                 self.record(self.operation(op, Some(self.view.id(leader)), due, due, done));
             }
         }
@@ -271,6 +248,7 @@ impl LoadEngine {
             &versions,
             ciphertexts,
             certificates,
+            self.password_trials.clone(),
             plan,
             self.journal.clone(),
         )
@@ -295,7 +273,11 @@ impl LoadEngine {
         let is_ramp = matches!(load.rate, RatePlan::Ramp { .. });
         let limited = if is_ramp { Default::default() } else { self.clients.iter() };
         let request = self.requests.lock().unwrap().get(&usize::from(index)).cloned();
+        let is_chain = request.as_ref().is_some_and(|request| !request.is_one_request());
+        let may_be_shared = self.long_run.get().is_some() && matches!(load.route, Route::Service(_));
+        let has_lasting_tokens = load.workload.is_login() && !is_chain && !may_be_shared;
         Arc::new(Lane {
+            lookups: has_lasting_tokens.then(TokenLookups::default),
             index,
             op: load.workload,
             route: load.route.clone(),
@@ -409,10 +391,12 @@ impl LoadEngine {
             Some(client) => with_arrival(lane.send(picked.unwrap_or(0), client, draw, due_at)).await,
             None => (Some(OperationResult::new(Outcome::Failed, Some(ErrorKind::NoNode))), None),
         };
-        let issued = done.as_mut().and_then(|done| done.token.take());
+        // A root token is left alone, because its revocation would lock the operator out.
+        let issued = done.as_mut().filter(|done| done.foreign != Some(ForeignContent::RootToken));
+        let issued = issued.and_then(|done| done.login.take());
         if let Some(done) = done {
             if let Some(content) = done.foreign {
-                self.record_foreign(lane.op, node, content);
+                self.checks.record(lane.op, Some(lane.index), node, content);
             }
             // The upper half of the draw does not influence the choice of the key.
             let number = ((draw >> 32) % CLIENTS) as u16;
@@ -430,12 +414,22 @@ impl LoadEngine {
             self.journal.write(Event::HarnessError { reason });
         }
         self.in_flight.fetch_sub(1, Ordering::Relaxed);
-        if self.long_run.get().is_some()
-            && let Some((token, client)) = issued.zip(client)
+        if let Some((login, client)) = issued.zip(client) {
+            // Boxed, so that the task of every other request stays small.
+            Box::pin(self.follow_login(&lane, node, client, &login)).await;
+        }
+    }
+
+    async fn follow_login(&self, lane: &Lane, node: Option<&NodeId>, client: &LoadClient, login: &Login) {
+        let operator_token = self.keys.operator_token();
+        if let Some(lookups) = &lane.lookups
+            && let Some(content) = lookups.mismatch(login, &self.view, &self.kept, operator_token).await
         {
-            // A token that cannot be revoked expires. Boxed, so that the task of every other request stays
-            // small.
-            let _ = Box::pin(client.post("auth/token/revoke-self", Some(&token), "{}", DEADLINE)).await;
+            self.checks.record(lane.op, Some(lane.index), node, content);
+        }
+        if self.long_run.get().is_some() {
+            // A token that cannot be revoked expires.
+            let _ = client.post("auth/token/revoke-self", Some(&login.token), "{}", DEADLINE).await;
         }
     }
 
@@ -470,13 +464,6 @@ impl LoadEngine {
             request: done.request,
             ttl_s: done.ttl_s,
             runner: None,
-        }
-    }
-
-    fn record_foreign(&self, op: Workload, node: Option<&NodeId>, content: ForeignContent) {
-        if self.foreign_responses.fetch_add(1, Ordering::Relaxed) < ForeignResponse::RECORDED_MAX {
-            let response = ForeignResponse { receiver: op.name().to_owned(), node: node.cloned(), content };
-            self.journal.write(Event::ForeignResponse(Box::new(response)));
         }
     }
 

@@ -3,12 +3,12 @@
 use super::driver_trait::WorkloadDriver;
 use crate::classify_response::{OperationResult, concluded_with, malformed};
 use crate::keyspace::Keyspace;
+use crate::login_response::Login;
 use async_trait::async_trait;
-use serde::Deserialize;
 use serde_json::json;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
-use vaultquake_client::{LoadClient, RawResponse};
+use vaultquake_client::LoadClient;
 use vaultquake_model::ForeignContent;
 
 pub struct ApproleLogin {
@@ -33,45 +33,23 @@ impl WorkloadDriver for ApproleLogin {
         let body = json!({ "role_id": tenant.role_id, "secret_id": tenant.secret_id });
         let path = format!("auth/{}/login", self.mount);
         let sent = client.post(&path, None, &body.to_string(), deadline).await;
-        let done = concluded_with(sent, |response, done| match (done.error, auth_of(response)) {
+        let done = concluded_with(sent, |response, done| match (done.error, Login::of(response)) {
             (None, None) => malformed(done),
             (Some(_), None) => done,
-            (_, Some(Auth { client_token, metadata })) => {
-                let role = metadata.and_then(|metadata| metadata.role_name);
-                let is_foreign =
-                    role.is_some_and(|role| *self.roles[number].get_or_init(|| role.clone()) != role);
-                let foreign = if is_foreign { Some(ForeignContent::Role) } else { None };
-                OperationResult { token: Some(client_token), foreign, ..done }
+            (_, Some(login)) => {
+                let is_of_other_role =
+                    |role: &String| self.roles[number].get_or_init(|| role.clone()) != role;
+                let foreign = match login.mismatch(self.keys.grant(number as u32), self.keys.operator_token())
+                {
+                    Some(ForeignContent::RootToken) => Some(ForeignContent::RootToken),
+                    _ if login.role_name.as_ref().is_some_and(is_of_other_role) => Some(ForeignContent::Role),
+                    other => other,
+                };
+                OperationResult { login: Some(login.into()), foreign, ..done }
             }
         });
         Some(done)
     }
-}
-
-#[derive(Deserialize)]
-struct Auth {
-    client_token: String,
-    metadata: Option<Metadata>,
-}
-
-#[derive(Deserialize)]
-struct Metadata {
-    role_name: Option<String>,
-}
-
-/// `None` if the response has no token.
-fn auth_of(response: &RawResponse) -> Option<Auth> {
-    #[derive(Deserialize)]
-    struct Body {
-        auth: Auth,
-    }
-    let Body { auth } = serde_json::from_slice(&response.body).ok()?;
-    Some(auth).filter(|auth| !auth.client_token.is_empty())
-}
-
-/// The token in the response to a login.
-pub(super) fn token_of(response: &RawResponse) -> Option<String> {
-    auth_of(response).map(|auth| auth.client_token)
 }
 
 #[cfg(test)]
@@ -89,7 +67,9 @@ mod tests {
         for (tenant, role, foreign) in
             [(0, "a", None), (1, "b", None), (0, "a", None), (0, "b", Some(ForeignContent::Role))]
         {
-            let body = json!({ "auth": { "client_token": "s.token", "metadata": { "role_name": role } } });
+            let auth =
+                json!({ "client_token": "s.token", "lease_duration": 60, "metadata": { "role_name": role } });
+            let body = json!({ "auth": auth });
             let server = Scripted::start(move |_, _| Some((200, body.clone()))).await;
             let client = LoadClient::new(&server.endpoint).unwrap();
             let done = login.run(&client, tenant, Duration::from_secs(5)).await.unwrap();

@@ -8,6 +8,7 @@ use super::driver_trait::WorkloadDriver;
 use crate::classify_response::{OperationResult, concluded, malformed, of_failure, of_status};
 use crate::database_leases::{Lease, Leases};
 use crate::keyspace::Keyspace;
+use crate::password_trials::PasswordTrials;
 use async_trait::async_trait;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
@@ -15,13 +16,8 @@ use serde_json::json;
 use std::sync::Arc;
 use std::time::Duration;
 use vaultquake_client::{Failure, LoadClient, RawResponse};
-use vaultquake_cluster::services::{Database, Login};
-use vaultquake_model::record::Journal;
-use vaultquake_model::{Event, Outcome, Workload};
-
-/// One in this many credentials is tried with a login at once, because each login starts a process in the
-/// database.
-const TRIED_EVERY: u64 = 4;
+use vaultquake_cluster::services::Database;
+use vaultquake_model::{Outcome, Workload};
 
 /// What the load needs to know about the database.
 #[derive(Clone)]
@@ -39,7 +35,7 @@ pub struct DatabasePlan {
 pub struct DatabaseWork {
     pub keys: Arc<Keyspace>,
     pub plan: DatabasePlan,
-    pub journal: Journal,
+    pub trials: Arc<PasswordTrials>,
     /// Which of the four workloads it is.
     pub how: Workload,
 }
@@ -138,27 +134,11 @@ impl DatabaseWork {
         };
         subject += &data.username;
         let subject: Box<str> = subject.into();
-        if draw.is_multiple_of(TRIED_EVERY) {
-            self.try_login(subject.to_string(), data);
-        }
         let ttl = Duration::from_secs(lease_duration);
+        self.keys.issued.note("database password", &data.password);
+        self.trials.add(subject.to_string(), data.username, data.password, ttl);
         self.plan.leases.add(Lease::new(subject.clone(), role.to_owned(), lease_id, token, ttl));
         OperationResult { subject: Some(subject), ttl_s: Some(lease_duration), ..done }
-    }
-
-    /// Tries the credentials in the background, because the time of the login is not the server's latency.
-    fn try_login(&self, subject: String, Credentials { username, password }: Credentials) {
-        let database = self.plan.database.clone();
-        let journal = self.journal.clone();
-        tokio::spawn(async move {
-            let sent_ms = journal.now_ms();
-            let (worked, said) = match database.log_in(&username, &password).await {
-                Login::Worked => (Some(true), String::new()),
-                Login::Refused(reason) => (Some(false), reason),
-                Login::Unclear(reason) => (None, reason),
-            };
-            journal.write(Event::CredentialsTried { subject, sent_ms, worked, said });
-        });
     }
 
     async fn renew(&self, client: &LoadClient, lease: &Lease, deadline: Duration) -> OperationResult {

@@ -17,10 +17,11 @@ use super::{
 use crate::issued_certificates::Certificates;
 use crate::keyspace::Keyspace;
 use crate::mount_paths::Mounts;
+use crate::password_trials::PasswordTrials;
 use crate::stored_ciphertexts::Ciphertexts;
 use crate::workload::plan::LoadPlan;
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{Load, Workload};
 
@@ -32,6 +33,7 @@ pub struct WorkloadFactory {
     transit: Transit,
     mounts: Mounts,
     database: Option<DatabasePlan>,
+    password_trials: Arc<OnceLock<Arc<PasswordTrials>>>,
     static_passwords: Arc<std::sync::Mutex<Vec<String>>>,
     programs: Option<ProgramPlan>,
     journal: Journal,
@@ -43,6 +45,7 @@ impl WorkloadFactory {
         versions: &BTreeMap<u32, u64>,
         ciphertexts: Arc<Ciphertexts>,
         certificates: Arc<Certificates>,
+        password_trials: Arc<OnceLock<Arc<PasswordTrials>>>,
         plan: &LoadPlan,
         journal: Journal,
     ) -> Self {
@@ -56,6 +59,7 @@ impl WorkloadFactory {
             transit,
             mounts,
             database: plan.database.clone(),
+            password_trials,
             static_passwords: Arc::default(),
             programs: plan.programs.clone(),
             journal,
@@ -124,9 +128,12 @@ impl WorkloadFactory {
             | Workload::DatabaseRevokePrefix) => {
                 let plan = self.database.clone();
                 let plan = plan.expect("the scenario's rules let no such load into a run without a database");
-                Arc::new(DatabaseWork { keys, plan, journal: self.journal.clone(), how })
+                let start = || Arc::new(PasswordTrials::start(plan.database.clone(), self.journal.clone()));
+                let trials = self.password_trials.get_or_init(start).clone();
+                Arc::new(DatabaseWork { keys, plan, trials, how })
             }
             Workload::DatabaseStaticCreds => Arc::new(super::static_credentials::StaticCredentials {
+                keys,
                 plan: self
                     .database
                     .clone()

@@ -5,7 +5,7 @@
 //! them harms no load. Only reads are sent for a secret of the load.
 
 use super::driver_trait::WorkloadDriver;
-use super::secret_owner::foreign_secret;
+use super::secret_owner::{data_of, foreign_name, foreign_secret};
 use crate::classify_response::{OperationResult, concluded_with};
 use crate::keyspace::Keyspace;
 use async_trait::async_trait;
@@ -18,10 +18,10 @@ use rand::distr::Alphanumeric;
 use serde_json::{Value, json};
 use std::collections::HashMap;
 use std::net::SocketAddr;
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
-use vaultquake_client::{LoadClient, request};
-use vaultquake_model::{ErrorKind, Probe, Requester, Verb};
+use vaultquake_client::{LoadClient, RawResponse, request};
+use vaultquake_model::{ErrorKind, ForeignContent, Probe, Requester, Verb};
 
 /// The secret for all probes except reads. The names of secrets that an asker tries to create begin with it
 /// too.
@@ -34,6 +34,9 @@ pub struct IsolationProbe {
     invented: String,
     /// The position of each node in the list of probes, so that each node gets all of them.
     turns: Mutex<HashMap<SocketAddr, usize>>,
+    /// For each tenant: when its secret was created, according to the first metadata. That tells the metadata
+    /// of two secrets apart.
+    created: Vec<OnceLock<Value>>,
 }
 
 impl IsolationProbe {
@@ -41,7 +44,8 @@ impl IsolationProbe {
         let random = rand::rng().sample_iter(Alphanumeric).take(24).map(char::from);
         let invented = format!("s.{}", random.collect::<String>());
         let probes = Probe::all(keys.tenants().len() as u16).collect();
-        Self { keys, probes, invented, turns: Mutex::default() }
+        let created = vec![OnceLock::new(); keys.tenants().len()];
+        Self { keys, probes, invented, turns: Mutex::default(), created }
     }
 
     fn next(&self, node: SocketAddr) -> Option<Probe> {
@@ -50,6 +54,24 @@ impl IsolationProbe {
         let probe = self.probes.get(*turn % self.probes.len().max(1)).copied();
         *turn += 1;
         probe
+    }
+
+    /// What is wrong with the response to a tenant's request for its own secrets.
+    fn mismatch(&self, probe: Probe, response: &RawResponse) -> Option<ForeignContent> {
+        let owner = u32::from(probe.owner - 1);
+        let is_right = match probe.verb {
+            Verb::Read => return foreign_secret(&self.keys, response, owner),
+            _ if self.keys.has_value(&String::from_utf8_lossy(&response.body)) => false,
+            _ if response.status != 200 => true,
+            Verb::List => return foreign_name(&self.keys, response, owner, |name| other_name(probe, name)),
+            Verb::ReadSubkeys => data_of(response)["subkeys"] == json!({ "api_key": null }),
+            Verb::ReadMetadata => {
+                let created = &data_of(response)["created_time"];
+                created == self.created[owner as usize].get_or_init(|| created.clone())
+            }
+            _ => true,
+        };
+        if is_right { None } else { Some(ForeignContent::Description) }
     }
 
     fn request(&self, probe: Probe) -> Request<Full<Bytes>> {
@@ -92,6 +114,15 @@ impl IsolationProbe {
     }
 }
 
+/// Judges a name in a tenant's own list that is no key of the load.
+fn other_name(probe: Probe, name: &str) -> Option<ForeignContent> {
+    match name.strip_prefix(PROBED) {
+        Some(rest) if rest.is_empty() || rest == format!("-of-{}", probe.asker) => None,
+        Some(_) => Some(ForeignContent::NameOfOtherFolder),
+        None => Some(ForeignContent::UnknownName),
+    }
+}
+
 /// The reverse for requests that change something: the verb that was tried on a secret of the probe below
 /// `mount`.
 pub fn verb_of_probe(mount: &str, path: &str, operation: &str) -> Option<Verb> {
@@ -116,11 +147,16 @@ impl WorkloadDriver for IsolationProbe {
     async fn run(&self, client: &LoadClient, _draw: u64, deadline: Duration) -> Option<OperationResult> {
         let probe = self.next(client.address())?;
         let sent = client.send(self.request(probe), deadline).await;
-        let done = concluded_with(sent, |response, done| match probe.verb {
-            Verb::Read => {
-                OperationResult { foreign: foreign_secret(response, u32::from(probe.owner - 1)), ..done }
-            }
-            _ => done,
+        let done = concluded_with(sent, |response, done| {
+            // The status of a stranger's success is in the history, so only a refusal needs a look.
+            let foreign = if probe.is_own() {
+                self.mismatch(probe, response)
+            } else if done.error.is_some() && self.keys.has_value(&String::from_utf8_lossy(&response.body)) {
+                Some(ForeignContent::Secret)
+            } else {
+                None
+            };
+            OperationResult { foreign, ..done }
         });
         // Whether a tenant may use the other verbs on its own secrets depends on the policy.
         let is_due = probe.is_own() && probe.verb.is_indispensable();
@@ -173,6 +209,29 @@ mod tests {
             assert!(reads || path.contains("/exchanges/vq-probe"), "{probe}: {path}");
             let owner = if probe.owner == 1 { "/tenants/a/" } else { "/tenants/b/" };
             assert!(path.contains(owner), "{probe}: {path}");
+        }
+    }
+
+    #[test]
+    fn lists_subkeys_and_metadata_are_those_of_the_tenant() {
+        use ForeignContent::*;
+        let probes = probes();
+        let value = probes.keys.fresh_value_for(0);
+        for (verb, data, expected) in [
+            (Verb::List, json!({ "keys": ["vq-0", "vq-probe", "vq-probe-of-t1"] }), None),
+            (Verb::List, json!({ "keys": ["vq-0", "vq-probe-of-t2"] }), Some(NameOfOtherFolder)),
+            (Verb::List, json!({ "keys": ["payroll"] }), Some(UnknownName)),
+            (Verb::ReadSubkeys, json!({ "subkeys": { "api_key": null } }), None),
+            (Verb::ReadSubkeys, json!({ "subkeys": { "api_key": "probe" } }), Some(Description)),
+            (Verb::ReadMetadata, json!({ "created_time": "early", "current_version": 1 }), None),
+            (Verb::ReadMetadata, json!({ "created_time": "early", "current_version": 2 }), None),
+            (Verb::ReadMetadata, json!({ "created_time": "late" }), Some(Description)),
+            (Verb::ReadMetadata, json!({ "created_time": "early", "note": value }), Some(Description)),
+        ] {
+            let body = json!({ "data": data }).to_string().into();
+            let response = RawResponse { status: 200, headers: Default::default(), body };
+            let probe = Probe { asker: Requester::Tenant(1), owner: 1, verb };
+            assert_eq!(probes.mismatch(probe, &response), expected, "{data}");
         }
     }
 

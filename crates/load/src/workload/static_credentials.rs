@@ -5,6 +5,7 @@
 use super::database::{DatabasePlan, read};
 use super::driver_trait::WorkloadDriver;
 use crate::classify_response::OperationResult;
+use crate::keyspace::Keyspace;
 use async_trait::async_trait;
 use serde::Deserialize;
 use std::sync::{Arc, Mutex};
@@ -15,6 +16,7 @@ use vaultquake_model::record::Journal;
 use vaultquake_model::{Event, STATIC_ROLE};
 
 pub struct StaticCredentials {
+    pub keys: Arc<Keyspace>,
     pub plan: DatabasePlan,
     pub journal: Journal,
     /// Shared by all loads of this workload.
@@ -51,6 +53,7 @@ impl WorkloadDriver for StaticCredentials {
             read::<StaticResponse>(client.get(&path, Some(&self.plan.operator_token), deadline).await);
         if let Some(StaticResponse { data: Password { password } }) = response {
             let number = self.number_of(&password);
+            self.keys.issued.note("password of the static role", &password);
             let database = self.plan.database.clone();
             let journal = self.journal.clone();
             // In the background, because the time of the login is not the server's latency.

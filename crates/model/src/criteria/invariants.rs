@@ -290,10 +290,11 @@ criteria! {
     }
     ResponsesGenuine {
         id: "responses-genuine",
-        title: "Every node returns only what was written",
+        title: "Every response has the right content",
         meaning: "a read through any node may be old, but returns a value that was written to its secret, \
-                  with the version of that write",
-        requires: &[READ_LOAD],
+                  with the version of that write; a login has the policies and the TTL of its role, a \
+                  certificate fits its key, and a request that must be denied is not served",
+        requires: &[CHECKED_RESPONSES],
     }
     AppHidesCredentials {
         id: "app-hides-credentials",

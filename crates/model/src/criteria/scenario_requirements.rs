@@ -31,6 +31,12 @@ pub const READ_LOAD: Precondition = Precondition {
     help: "add a load such as `{ workload: kv2.read, route: leader, rate: 100/s }`",
 };
 
+pub const CHECKED_RESPONSES: Precondition = Precondition {
+    is_missing: |it| it.no_load(|load| load.workload.reads_a_secret() || load.workload.is_checked_by_load()),
+    reason: "no load reads secrets, logs in or requests certificates",
+    ..READ_LOAD
+};
+
 pub const FOLLOWER_READS: Precondition = Precondition {
     is_missing: |it| it.no_load(reads_through_followers),
     reason: "no load reads through followers",

@@ -28,6 +28,8 @@ pub struct RunFolder {
     mask: Mask,
     /// The cluster's tokens and keys, in the format of `secrets.json`.
     keys: Arc<Mutex<Option<String>>>,
+    /// Secrets that the servers have issued to the load, each with the words for its kind.
+    issued: Arc<Mutex<Vec<(&'static str, String)>>>,
 }
 
 impl PartialEq for RunFolder {
@@ -74,7 +76,7 @@ impl RunFolder {
     }
 
     pub fn at(root: impl Into<PathBuf>) -> Self {
-        Self { root: root.into(), mask: Mask::default(), keys: Arc::default() }
+        Self { root: root.into(), mask: Mask::default(), keys: Arc::default(), issued: Arc::default() }
     }
 
     /// The secrets that are masked in the saved output of the run's programs.
@@ -87,12 +89,19 @@ impl RunFolder {
         *self.keys.lock().unwrap() = Some(json);
     }
 
+    /// Adds a secret that a server has issued to those that are masked and searched for.
+    pub fn remember_issued(&self, kind: &'static str, secret: String) {
+        self.mask.add(&secret);
+        self.issued.lock().unwrap().push((kind, secret));
+    }
+
     /// The tokens and keys that this process remembers, or else those in the private folder.
     pub fn secrets(&self) -> io::Result<Option<RunSecrets>> {
-        match &*self.keys.lock().unwrap() {
-            Some(json) => RunSecrets::parse(json.as_bytes()).map(Some),
-            None => RunSecrets::read(&self.private()),
-        }
+        let known = match &*self.keys.lock().unwrap() {
+            Some(json) => Some(RunSecrets::parse(json.as_bytes())?),
+            None => RunSecrets::read(&self.private())?,
+        };
+        Ok(known.map(|known| known.with_issued(&self.issued.lock().unwrap())))
     }
 
     pub fn root(&self) -> &Path {

@@ -377,6 +377,22 @@ violation_codes! {
         EmptyResponse = "empty-response",
         /// Two logins with the same role id got tokens of different roles.
         LoginRoleChanged = "login-role-changed",
+        /// A request that a load expects to be denied was served.
+        DeniedRequestServed = "denied-request-served",
+        /// A login or a renewal returned a root token, or other policies than those of its role.
+        LoginWrongPolicies = "login-wrong-policies",
+        /// A login or a renewal returned a token without a TTL, or with a longer one than that of its role.
+        LoginWrongTtl = "login-wrong-ttl",
+        /// The leader does not know the token of a login, or gives it more rights than the login said.
+        LoginWrongToken = "login-wrong-token",
+        /// A certificate came with a private key that is not its own.
+        CertificateWrongKey = "certificate-wrong-key",
+        /// A list, subkeys or metadata had content that does not belong to the requested path.
+        ForeignMetadataRead = "foreign-metadata-read",
+        /// A standby acknowledged the deletion or destruction of a version, and the leader still returns it.
+        DeletionIgnored = "deletion-ignored",
+        /// A standby returned a version long after it was deleted or destroyed.
+        DeletedVersionRead = "deleted-version-read",
     }
     ACTIONS_ROW => {
         /// An action got another status than the scenario expects.
@@ -473,6 +489,8 @@ mod tests {
         static-password-rejected static-password-not-rotated
         foreign-value-read unwritten-value-read rejected-value-read wrong-version-read secret-missing
         empty-response login-role-changed setting-never-written
+        denied-request-served login-wrong-policies login-wrong-ttl login-wrong-token certificate-wrong-key
+        foreign-metadata-read deletion-ignored deleted-version-read
         healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 
     #[test]

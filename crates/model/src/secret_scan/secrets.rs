@@ -67,6 +67,13 @@ impl RunSecrets {
         Ok(Self::from_file(file))
     }
 
+    pub(crate) fn with_issued(mut self, issued: &[(&str, String)]) -> Self {
+        for (number, (kind, text)) in issued.iter().filter(|(_, text)| text.len() >= LENGTH_MIN).enumerate() {
+            self.secrets.push(Secret { name: format!("{kind} {number}"), bytes: text.clone().into_bytes() });
+        }
+        self
+    }
+
     fn from_file(file: File) -> Self {
         let File { access, canary } = file;
         let mut secrets = Vec::new();

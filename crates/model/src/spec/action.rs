@@ -160,6 +160,11 @@ pub(crate) fn is_success(status: u16) -> bool {
     (200..300).contains(&status)
 }
 
+/// Whether a request that should have been refused has succeeded, or has got past the policies.
+pub fn is_forbidden_access(expected: Option<u16>, status: Option<u16>) -> bool {
+    matches!((expected, status), (Some(400..500), Some(200..300)) | (Some(401 | 403), Some(404 | 405)))
+}
+
 /// How an action ended. Of several attempts, this is the last one. It contains no body of a response.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct ActionEnded {

@@ -236,6 +236,11 @@ impl Workload {
         self.counts_as() == Workload::ApproleLogin
     }
 
+    /// Whether the load itself compares the content of each response with what the run has set up.
+    pub fn is_checked_by_load(self) -> bool {
+        self.is_preset() || matches!(self, Self::ApproleLogin | Self::IsolationProbe | Self::PkiIssue)
+    }
+
     /// Whether it concerns a secret of the KV engine, which has a number.
     pub fn has_key(self) -> bool {
         self.kv_effect().is_some()

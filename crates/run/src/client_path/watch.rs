@@ -22,6 +22,8 @@ const CROWDED_WRITE_EVERY: Duration = Duration::from_millis(1_500);
 const REQUEST_WITHIN: Duration = Duration::from_secs(2);
 /// Time to start, log in and deliver on a busy machine.
 pub(super) const DELIVERS_WITHIN: Duration = Duration::from_secs(45);
+/// A file that is being written has no value for a moment. This many looks take at least a second.
+const GARBLED_LOOKS: u32 = 11;
 const RESTART_EVERY: Duration = Duration::from_secs(2);
 
 /// Where an application would get the secret.
@@ -67,6 +69,8 @@ struct WatchState {
     delivered: Option<u32>,
     /// How often it delivered a value that was not written to its secret.
     foreign_values: usize,
+    /// How many looks in a row have found a delivery without a value.
+    garbled_looks: u32,
     token: Option<String>,
     has_exited: bool,
 }
@@ -83,6 +87,14 @@ enum Content {
 }
 
 impl WatchState {
+    /// Notes a look. Returns true once for a delivery that has replaced a value, and lacks one for too long.
+    fn stays_garbled(&mut self, text: Option<&str>, keys: &Keyspace) -> bool {
+        let is_garbled = self.delivered.is_some()
+            && text.is_some_and(|text| self.identify(text, keys) == Content::NoValue);
+        self.garbled_looks = if is_garbled { self.garbled_looks + 1 } else { 0 };
+        self.garbled_looks == GARBLED_LOOKS
+    }
+
     fn identify(&self, text: &str, keys: &Keyspace) -> Content {
         match self.values.iter().rposition(|value| text.contains(value)) {
             Some(number) => Content::Written(number as u32),
@@ -248,8 +260,14 @@ impl Watch {
                         self.record(ClientSeen::Delivered { value, previous_ms });
                         seen.delivered = Some(value);
                     }
-                    Content::Foreign => self.record_foreign(&mut seen),
+                    Content::Foreign => self.record_foreign(&mut seen, ForeignContent::Secret),
                     Content::Written(_) | Content::NoValue => {}
+                }
+            }
+            if matches!(self.subject, Subject::Process { .. }) {
+                let mut seen = self.seen.lock().unwrap();
+                if seen.stays_garbled(text.as_deref(), &self.keys) {
+                    self.record_foreign(&mut seen, ForeignContent::NoSecret);
                 }
             }
             previous_ms = began_ms;
@@ -315,11 +333,10 @@ impl Watch {
         Some(response.body["data"].to_string())
     }
 
-    fn record_foreign(&self, seen: &mut WatchState) {
+    fn record_foreign(&self, seen: &mut WatchState, content: ForeignContent) {
         seen.foreign_values += 1;
         if seen.foreign_values <= ForeignResponse::RECORDED_MAX {
-            let response =
-                ForeignResponse { receiver: self.id.clone(), node: None, content: ForeignContent::Secret };
+            let response = ForeignResponse { receiver: self.id.clone(), load: None, node: None, content };
             self.journal.write(Event::ForeignResponse(Box::new(response)));
         }
     }
@@ -339,15 +356,34 @@ mod tests {
     use super::*;
     use vaultquake_load::KeyspacePlan;
 
+    fn keys() -> Keyspace {
+        Keyspace::new(KeyspacePlan { shared: 1, cas: 0 }, "kv".into(), Vec::new(), "canary".into())
+    }
+
     #[test]
     fn the_value_of_another_secret_is_foreign_and_half_a_value_is_not() {
-        let keys =
-            Keyspace::new(KeyspacePlan { shared: 1, cas: 0 }, "kv".into(), Vec::new(), "canary".into());
+        let keys = keys();
         let seen =
             WatchState { values: vec![keys.fresh_value(), keys.fresh_value()], ..WatchState::default() };
         let identify = |value: &str| seen.identify(&format!("api_secret={value}"), &keys);
         assert_eq!(identify(&seen.values[1]), Content::Written(1));
         assert_eq!(identify(&keys.fresh_value()), Content::Foreign);
         assert_eq!(identify(&seen.values[1][..20]), Content::NoValue);
+    }
+
+    #[test]
+    fn a_delivery_is_garbled_if_it_loses_its_value_for_more_than_a_moment() {
+        let keys = keys();
+        let value = keys.fresh_value();
+        let mut seen = WatchState { values: vec![value.clone()], ..WatchState::default() };
+        let reports = |seen: &mut WatchState, text: &str, looks: u32| {
+            std::iter::repeat_n(text, looks as usize)
+                .filter(|text| seen.stays_garbled(Some(text), &keys))
+                .count()
+        };
+        assert_eq!(reports(&mut seen, "", 50), 0, "nothing was delivered yet");
+        seen.delivered = Some(0);
+        assert_eq!(reports(&mut seen, "", GARBLED_LOOKS - 1) + reports(&mut seen, &value, 50), 0);
+        assert_eq!(reports(&mut seen, &value[..20], 50), 1);
     }
 }

@@ -96,15 +96,17 @@ pub(super) async fn prepare(
             }
         }
         let size = options.and_then(|it| it.size);
-        let certificate = preset.and_then(|it| it.certificate.clone());
-        let work = RequestWork::new(engine.keys.clone(), &spec, size, certificate);
+        let work = RequestWork::new(engine.keys.clone(), &spec, size, preset);
         let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN)).await;
-        tried.map_err(|reason| {
+        let wrong = tried.map_err(|reason| {
             let method = spec.method.name();
             let path = &spec.path;
             let help = if preset.is_some() { "" } else { way_out(&reason, spec.bearer) };
             failed(format!("{method} {path} does not succeed before the load: {}{help}", clean(&reason)))
         })?;
+        if let Some(content) = wrong {
+            engine.record_wrong_trial(load.workload, index, &leader.id, content);
+        }
         engine.set_request(index, work);
     }
     Ok(presets)
@@ -132,7 +134,7 @@ async fn write(operator: &Client, setup: &SetupWrite) -> Result<()> {
     operator.post(&setup.write, setup.data.clone()).await.map(drop).map_err(Error::from)
 }
 
-async fn patiently<F: Future<Output = Result<()>>>(attempt: impl Fn() -> F) -> Result<()> {
+async fn patiently<T, F: Future<Output = Result<T>>>(attempt: impl Fn() -> F) -> Result<T> {
     let began = Instant::now();
     loop {
         match attempt().await {

@@ -150,6 +150,9 @@ impl Run<'_> {
         path.close(journal).await;
         renewal.abort();
         engine.close();
+        for (kind, secret) in engine.keys.take_issued_secrets() {
+            folder.remember_issued(kind, secret);
+        }
         observers.stop().await;
         if let Some(housekeeping) = housekeeping {
             let _ = self.removed.set(housekeeping.finish(journal).await);
@@ -265,6 +268,7 @@ impl Run<'_> {
         let keyspace =
             Keyspace::new(keyspace_plan(scenario), mounts.kv.clone(), access.tenants.clone(), canary);
         let keys = keyspace.with_value_size(scenario.secret_size().map_or(0, |size| size.0 as usize));
+        let keys = keys.with_role(&scenario.blueprint.approle, &testbed.prefix);
         let keys = Arc::new(keys.with_operator(&access.root_token));
         let engine = LoadEngine::new(view.clone(), keys, journal.clone(), load_clients, history.sender());
         let housekeeping = Housekeeping::start(self, &engine)?;

@@ -32,7 +32,7 @@ pub fn judge(facts: &Facts, secret: &KeyHistory, mut take: impl FnMut(u32, Judge
 }
 
 /// From when the cluster may have other data than the load gave it.
-fn data_replaced_ms(facts: &Facts) -> f64 {
+pub fn data_replaced_ms(facts: &Facts) -> f64 {
     let replacing = facts.faults.iter().filter(|fault| REPLACING_DATA.contains(&fault.kind));
     replacing.map(|fault| fault.requested_ms).fold(facts.first_restore_ms(), f64::min)
 }
@@ -87,11 +87,11 @@ impl<'f> Evidence<'f> {
 }
 
 /// `None` for a request through a service.
-fn track_of<'f>(facts: &'f Facts, op: &KeyOp) -> Option<&'f RoleTrack> {
+pub fn track_of<'f>(facts: &'f Facts, op: &KeyOp) -> Option<&'f RoleTrack> {
     facts.track(facts.history().shape(op).node.as_ref()?)
 }
 
 /// A node cannot be restarted with other data without a change of its role.
-fn keeps_role(track: &RoleTrack, earlier: &KeyOp, later: &KeyOp) -> bool {
+pub fn keeps_role(track: &RoleTrack, earlier: &KeyOp, later: &KeyOp) -> bool {
     track.begun_within(earlier.sent_ms(), later.done_ms()).next().is_none()
 }

@@ -38,6 +38,19 @@ pub fn flaw(facts: &Facts, at: u32, flaw: Flaw) -> Violation {
             (Code::SecretMissing, "404, although the node had the secret".to_owned(), Some(proof))
         }
         Flaw::Empty => (Code::EmptyResponse, "a success without the secret".to_owned(), None),
+        Flaw::DeletionIgnored { deletion } => {
+            let removal = facts.operation(deletion);
+            let returned =
+                format!("version {found} after a {}{} had been acknowledged", removal.op, through(&removal));
+            (Code::DeletionIgnored, returned, Some(deletion))
+        }
+        Flaw::Deleted { deletion } => {
+            let removal = facts.operation(deletion);
+            let later_s = (read.sent_ms() - removal.done_ms()) / 1e3;
+            let returned =
+                format!("version {found}, {later_s:.0} s after a {} had been acknowledged", removal.op);
+            (Code::DeletedVersionRead, returned, Some(deletion))
+        }
     };
     let key = read.key.unwrap_or_default();
     let summary = format!("a {} of key {key}{} returned {returned}", read.op, through(&read));
@@ -45,11 +58,44 @@ pub fn flaw(facts: &Facts, at: u32, flaw: Flaw) -> Violation {
     violation(code, summary, evidence.collect())
 }
 
-pub fn foreign_response(entry: &Entry, response: &ForeignResponse) -> Violation {
+pub fn foreign_response(facts: &Facts, entry: &Entry, response: &ForeignResponse) -> Violation {
+    use ForeignContent::*;
     let (code, got) = match response.content {
-        ForeignContent::Secret => (Code::ForeignValueRead, "a value that was not written to its secret"),
-        ForeignContent::Role => (Code::LoginRoleChanged, "another role than before for the same role id"),
+        Secret => (Code::ForeignValueRead, "a value that was not written to its secret".to_owned()),
+        Role => (Code::LoginRoleChanged, "another role than before for the same role id".to_owned()),
+        NotDenied { status, expected } => {
+            (Code::DeniedRequestServed, format!("{status} instead of {expected}"))
+        }
+        RootToken => (Code::LoginWrongPolicies, "a root token, or the operator's token".to_owned()),
+        Policies { extra, missing } => (
+            Code::LoginWrongPolicies,
+            format!("a token with other policies than its role has ({extra} added, {missing} missing)"),
+        ),
+        NoTtl => (Code::LoginWrongTtl, "a token that never expires".to_owned()),
+        LongerTtl { ttl_s, allowed_s } => (
+            Code::LoginWrongTtl,
+            format!("a token with a TTL of {ttl_s} s, but its role allows {allowed_s} s"),
+        ),
+        UnknownToken => (Code::LoginWrongToken, "a token that the leader does not know".to_owned()),
+        UnderstatedToken => (
+            Code::LoginWrongToken,
+            "a token with more policies or a longer TTL than the login said".to_owned(),
+        ),
+        PrivateKey => (Code::CertificateWrongKey, "a certificate without its own private key".to_owned()),
+        NameOfOtherFolder => {
+            (Code::ForeignMetadataRead, "a list with the name of a secret from another folder".to_owned())
+        }
+        UnknownName => (Code::ForeignMetadataRead, "a list with a name that nobody wrote there".to_owned()),
+        Description => {
+            (Code::ForeignMetadataRead, "metadata or subkeys of another secret, or with a value".to_owned())
+        }
+        NoSecret => (Code::EmptyResponse, "a response or a file without its secret".to_owned()),
     };
+    let scenario = &facts.run.info.scenario;
+    let load = response.load.map(usize::from).filter(|load| *load < scenario.load.len());
+    let receiver = load.map_or_else(|| response.receiver.clone(), |load| scenario.operation_name(load));
     let through = response.node.as_ref().map(|node| format!(" through {node}")).unwrap_or_default();
-    violation(code, format!("`{}`{through} got {got}", response.receiver), vec![line(entry)])
+    let opening =
+        if code == Code::DeniedRequestServed { "a request that must be denied was served: " } else { "" };
+    violation(code, format!("{opening}`{receiver}`{through} got {got}"), vec![line(entry)])
 }

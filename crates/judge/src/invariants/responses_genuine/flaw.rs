@@ -11,7 +11,7 @@ pub enum Judgement {
     Wrong(Flaw),
 }
 
-/// What is wrong with a response. `write` and `proof` are places in the history.
+/// What is wrong with a response. `write`, `proof` and `deletion` are places in the history.
 #[derive(Clone, Copy)]
 pub enum Flaw {
     Unwritten,
@@ -40,11 +40,26 @@ pub enum Flaw {
     },
     /// A success without the secret.
     Empty,
+    /// The leader has the version although a standby acknowledged its deletion.
+    DeletionIgnored {
+        deletion: u32,
+    },
+    /// A standby has the version long after its deletion.
+    Deleted {
+        deletion: u32,
+    },
 }
 
 impl Flaw {
     /// Whether a request that the history lacks could explain it.
     pub fn may_be_a_gap_in_the_history(self) -> bool {
-        matches!(self, Self::Unwritten | Self::VersionTooHigh { .. } | Self::DeletedUnasked)
+        matches!(
+            self,
+            Self::Unwritten
+                | Self::VersionTooHigh { .. }
+                | Self::DeletedUnasked
+                | Self::DeletionIgnored { .. }
+                | Self::Deleted { .. }
+        )
     }
 }

@@ -7,15 +7,19 @@
 //! * `values`: a value must come from a write to the same key that was not rejected, and have its version.
 //! * `versions`: a version or a deletion must have been requested before it was returned.
 //! * `absence`: a secret must not be missing on a node that is known to have it.
-//!
-//! The history has no values of logins, client programs and running clients. The load compares those itself,
-//! and writes each mismatch to the journal.
+//! * `deletions`: a version must not be returned for long after its deletion.
+//! * `recorded`: the history has no tokens, keys, lists or values of clients. The load compares those itself,
+//!   and writes each mismatch to the journal.
 
 mod absence;
+mod deletions;
 mod describe;
 mod flaw;
+mod recorded;
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod tests_of_recorded;
 mod values;
 mod versions;
 
@@ -25,11 +29,15 @@ use crate::history::{First, KeyHistory};
 use flaw::{Flaw, Judgement};
 use foldhash::{HashMap, HashSet};
 use values::Values;
-use vaultquake_model::{ErrorKind, Event, Violation};
+use vaultquake_model::{ErrorKind, Violation};
 use versions::Versions;
 
 pub fn has_data(facts: &Facts) -> bool {
-    facts.history().has_responses_about_secrets() || foreign_responses(facts).next().is_some()
+    facts.history().has_responses_about_secrets() || checked_by_load(facts) > 0 || recorded::any(facts)
+}
+
+fn checked_by_load(facts: &Facts) -> u64 {
+    facts.history().count(|op| op.is_ok() && op.op.is_checked_by_load())
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -58,8 +66,10 @@ impl ResponseFindings {
         let mut values = Values::default();
         let mut versions = Versions::default();
         let mut was_absent = false;
+        let mut was_removed = false;
         secret.chunks(|chunk| {
             values.begin(chunk);
+            was_removed |= chunk.others.iter().any(|op| op.op.removes_a_version());
             for read in chunk.others.iter().filter(|op| op.reads_value_or_metadata()) {
                 was_absent |= read.error == Some(ErrorKind::NotFound);
                 if read.error == Some(ErrorKind::Malformed) {
@@ -75,6 +85,10 @@ impl ResponseFindings {
         });
         if was_absent {
             absence::judge(facts, secret, |at, judgement| self.count(at, judgement));
+        }
+        if was_removed {
+            // These reads are counted already.
+            deletions::judge(facts, secret, |at, flaw| self.flaws.push(at, flaw));
         }
     }
 
@@ -125,12 +139,13 @@ pub(super) fn conclude(facts: &Facts, found: Vec<ResponseFindings>) -> Checked {
 
     let of_history = flaws.into_iter().map(|(at, flaw)| describe::flaw(facts, at, flaw));
     let mut violations: Vec<Violation> = of_history.collect();
-    let foreign: Vec<Violation> = foreign_responses(facts).collect();
-    let checked = checked + foreign.len() as u64;
-    violations.extend(foreign);
+    let recorded = recorded::judge(facts);
+    let checked =
+        checked + checked_by_load(facts).max(recorded.violations.len() as u64 + recorded.after_a_change);
+    violations.extend(recorded.violations);
     violations.extend(Violation::standing_for(omitted));
     let uncertainties = [
-        when(checked == 0, "no read of a secret was answered"),
+        when(checked == 0, "no read of a secret, login or request for a certificate was answered"),
         when(
             unexplained > 0,
             format!(
@@ -147,6 +162,10 @@ pub(super) fn conclude(facts: &Facts, found: Vec<ResponseFindings>) -> Checked {
         when(
             possibly_early > 0,
             format!("{possibly_early} reads found no secret on a node that may not have received it yet"),
+        ),
+        when(
+            recorded.after_a_change > 0,
+            "some responses differ from the setup, but the scenario or a fault may have changed it",
         ),
     ])
 }
@@ -167,11 +186,4 @@ fn writes_of(facts: &Facts, values: HashSet<u64>) -> HashMap<u64, u32> {
     // So that the result does not depend on which thread was faster.
     found.sort_unstable();
     found.into_iter().collect()
-}
-
-fn foreign_responses(facts: &Facts) -> impl Iterator<Item = Violation> {
-    facts.run.journal.iter().filter_map(|entry| match &entry.event {
-        Event::ForeignResponse(response) => Some(describe::foreign_response(entry, response)),
-        _ => None,
-    })
 }

@@ -8,14 +8,14 @@ use vaultquake_model::testing::{node, running_client};
 use vaultquake_model::*;
 
 /// After versions 1 and 2 of key 7, and the value 50 of key 8.
-fn run(later: &[Operation]) -> SavedRun {
+pub fn run(later: &[Operation]) -> SavedRun {
     let of_other = Operation { key: Some(8), ..valued(write(1, 10, 20), 50) };
     let mut operations = [&[write(1, 10, 20), of_other, write(2, 30, 40)], later].concat();
     operations.sort_by_key(|op| op.done_us);
     run_of(operations)
 }
 
-fn with_event(mut run: SavedRun, t_ms: f64, event: Event) -> SavedRun {
+pub fn with_event(mut run: SavedRun, t_ms: f64, event: Event) -> SavedRun {
     let index = run.journal.partition_point(|entry| entry.t_ms <= t_ms);
     run.journal.insert(index, Entry { t_ms, event });
     run
@@ -30,13 +30,13 @@ fn metadata(version: u64, sent_ms: u64) -> Operation {
 }
 
 #[track_caller]
-fn assert_genuine(run: &SavedRun) {
+pub fn assert_genuine(run: &SavedRun) {
     let (verdict, found) = verdict(check, run);
     assert_eq!(verdict, Pass, "{found:?}");
 }
 
 #[track_caller]
-fn assert_wrong(run: &SavedRun, code: ViolationCode, expected: &str) {
+pub fn assert_wrong(run: &SavedRun, code: ViolationCode, expected: &str) {
     let (verdict, found) = verdict(check, run);
     assert_eq!((verdict, found.violations.len()), (Fail, 1), "{found:?}");
     let violation = &found.violations[0];
@@ -199,10 +199,39 @@ fn an_incomplete_history_still_proves_the_value_of_another_secret() {
     assert_wrong(&incomplete(50), ViolationCode::ForeignValueRead, "key 8");
 }
 
+fn deletion(sent_ms: u64) -> Operation {
+    operation(Workload::Kv2Delete, sent_ms, sent_ms + 1)
+}
+
 #[test]
-fn what_the_load_found_itself_is_a_violation_and_nothing_read_is_no_pass() {
-    assert_eq!(verdict(check, &run(&[])).0, Inconclusive);
-    let response = ForeignResponse { receiver: "app".into(), node: None, content: ForeignContent::Secret };
-    let delivered = with_event(run(&[]), 100.0, Event::ForeignResponse(Box::new(response)));
-    assert_wrong(&delivered, ViolationCode::ForeignValueRead, "`app` got a value");
+fn a_deletion_takes_effect_if_the_standby_that_acknowledges_it_has_the_version() {
+    let ignored = [standby(read(2, 100, 101)), standby(deletion(200)), read(2, 300, 301)];
+    let expected = "returned version 2 after a kv2.delete through n2 had been acknowledged";
+    assert_wrong(&run(&ignored), ViolationCode::DeletionIgnored, expected);
+    assert_genuine(&run(&ignored[1..]));
+    assert_genuine(&run(&[ignored[0].clone(), standby(deletion(200)), read_deleted(2, 300, 301)]));
+    let of_version = |op, sent_ms| Operation { op, version: Some(2), ..standby(deletion(sent_ms)) };
+    let undeletion = [of_version(Workload::Kv2Undelete, 250)];
+    assert_genuine(&run(&[&ignored[..], &undeletion].concat()));
+    let destruction = [of_version(Workload::Kv2Destroy, 210)];
+    let undestroyed = run(&[&ignored[..], &undeletion, &destruction].concat());
+    assert_wrong(&undestroyed, ViolationCode::DeletionIgnored, "kv2.destroy");
+}
+
+#[test]
+fn a_standby_returns_a_deleted_version_only_until_it_has_caught_up() {
+    let read_at = |sent_ms| run(&[deletion(200), standby(read(2, sent_ms, sent_ms + 1))]);
+    assert_genuine(&read_at(4_000));
+    assert_wrong(&read_at(6_200), ViolationCode::DeletedVersionRead, "version 2, 6 s after a kv2.delete");
+    let samples = vec![(100.0, 7, 7), (7_000.0, 7, 7)];
+    assert_genuine(&with_event(read_at(6_200), 7_000.0, Event::Indices { node: node("n2"), samples }));
+    let pause = Event::FaultRequested {
+        fault: "f1".into(),
+        kind: FaultKind::Pause,
+        target: "n2".into(),
+        nodes: vec![node("n2")],
+        link: None,
+        strain: None,
+    };
+    assert_genuine(&with_event(read_at(6_200), 150.0, pause));
 }

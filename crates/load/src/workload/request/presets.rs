@@ -1,6 +1,7 @@
 //! The workloads that are a request with a setup: logins by four auth methods, and the renewal of a token.
 //! Each auth method gets a mount of its own with one user or role, whose credential is new in every run.
 
+use crate::login_response::Grant;
 use serde_json::{Value, json};
 use std::time::{SystemTime, UNIX_EPOCH};
 use vaultquake_client::ClientCertificate;
@@ -18,6 +19,8 @@ pub struct Preset {
     /// `{prefix}` is not yet replaced.
     pub request: RequestSpec,
     pub certificate: Option<ClientCertificate>,
+    /// What its role gives its tokens. `None` for a renewal, whose role is the tenant's.
+    pub grant: Option<Grant>,
     /// The servers ask it for as long as this value lives.
     _kubernetes: Option<Kubernetes>,
 }
@@ -49,7 +52,8 @@ impl Preset {
             }
             other => bail!("`{other}` is no preset"),
         };
-        Ok(Self { request, certificate, _kubernetes: kubernetes })
+        let grant = if workload.is_login() { Some(Grant::new([], token_ttl)) } else { None };
+        Ok(Self { request, certificate, grant, _kubernetes: kubernetes })
     }
 }
 
