@@ -21,6 +21,9 @@ const WAKE_UPS_PER_REQUEST: f64 = 4.0;
 /// A write also waits until the leader and a follower have each stored it, synced their disk and responded,
 /// and until the leader has applied and synced it.
 const WAKE_UPS_PER_WRITE: f64 = WAKE_UPS_PER_REQUEST + 8.0;
+/// Other processes can hold up a few requests for so long, even while cores are free. A sync waits for their
+/// writes to the disk, which no probe measures.
+const STALL_BY_OTHERS_MS: f64 = 2_000.0;
 /// Without waiting, a follower has learnt of a change and a lease has ended after this time.
 const USUAL_LAG_MS: f64 = 2_000.0;
 /// Servers that wait for more of the time never catch up with their requests. Only a recorded wait can exceed
@@ -210,10 +213,13 @@ impl<'f> BusyMachine<'f> {
         if percent <= MEDIAN_PERCENT && others.is_none() && overload.is_none() {
             return None;
         }
-        let wake_ups =
-            if workload.is_some_and(is_stored) { WAKE_UPS_PER_WRITE } else { WAKE_UPS_PER_REQUEST };
+        let is_write = workload.is_some_and(is_stored);
+        let wake_ups = if is_write { WAKE_UPS_PER_WRITE } else { WAKE_UPS_PER_REQUEST };
         let mut ms = took_ms * self.waiting.share_between(start_ms, end_ms)
             + wake_ups * self.usual_stall_ms(start_ms, end_ms);
+        if percent > MEDIAN_PERCENT && others.is_some() && (is_write || slow_probe.is_some()) {
+            ms = ms.max(STALL_BY_OTHERS_MS);
+        }
         if slow_probe.is_some() && overload.is_some() {
             // Requests queue on a starved server, so each also waits for those before it.
             ms = ms.max(self.waiting.most_within_ms(took_ms, start_ms));

@@ -87,20 +87,22 @@ fn a_latency_is_not_missed_by_a_machine_that_the_load_fills() {
 fn a_busy_machine_delays_writes_as_it_delays_reads() {
     use Verdict::{Fail, Inconclusive};
     const ONE_BUSY_CORE: (f64, f64) = (0.3, 0.9);
-    for (used, stall_ms, write_ms, verdict) in [
-        (BUILDING, 8.0, 600.0, Inconclusive),
-        (BUILDING, 0.5, 600.0, Fail),
-        (ONE_BUSY_CORE, 4.0, 90.0, Inconclusive),
-        (ONE_BUSY_CORE, 4.0, 200.0, Fail),
-        (IDLE, 0.5, 55.0, Fail),
+    for (id, used, stall_ms, write_ms, verdict) in [
+        ("write.p50", BUILDING, 8.0, 600.0, Inconclusive),
+        ("write.p50", BUILDING, 0.5, 600.0, Fail),
+        ("write.p50", ONE_BUSY_CORE, 4.0, 90.0, Inconclusive),
+        ("write.p50", ONE_BUSY_CORE, 4.0, 200.0, Fail),
+        ("write.p99", ONE_BUSY_CORE, 0.5, 1_300.0, Inconclusive),
+        ("write.p99", ONE_BUSY_CORE, 0.5, 2_500.0, Fail),
+        ("write.p99", IDLE, 0.5, 55.0, Fail),
     ] {
         let run = RunBuilder::new()
             .load("kv2.write", "leader", 20.0)
             .phases(2e3, 32e3, 32e3, 32e3)
             .traffic(0, 0.0, 32e3, |_| Response::ok(write_ms))
             .promise("read.p99", "< 5 ms")
-            .promise("write.p99", "< 50 ms")
-            .expect(&["write.p99"]);
+            .promise(id, "< 50 ms")
+            .expect(&[id]);
         let mut run = with_cpu(run.build(), |_| used);
         for entry in &mut run.journal {
             if let Event::Control { stall_p99_ms, .. } = &mut entry.event {
@@ -108,8 +110,8 @@ fn a_busy_machine_delays_writes_as_it_delays_reads() {
             }
         }
         let result = judge(&run);
-        let row = result.objectives.iter().find(|row| row.id == "write.p99").unwrap();
-        assert_eq!(row.verdict, verdict, "{used:?} {stall_ms} {write_ms}: {}", row.note);
+        let row = result.objectives.iter().find(|row| row.id == id).unwrap();
+        assert_eq!(row.verdict, verdict, "{id} {used:?} {stall_ms} {write_ms}: {}", row.note);
     }
 }
 
