@@ -68,13 +68,14 @@ impl<'a> Facts<'a> {
         unread.absent && self.forwarding().contains(&unread.node) && !self.has_led(&unread.node)
     }
 
-    /// The same for this run. On a node that Vaultquake has started, a file that does not exist hides nothing:
-    /// the node was never started, has served no request, or has lost its disk.
+    /// The same for this run. On a node that Vaultquake has started, a file that does not exist hides
+    /// nothing: the node was never started, has served no request, or has lost its disk.
     pub fn doubts_of(&self, search: &PlaintextSearch) -> Vec<String> {
         let owns_nodes = self.run.info.backend_kind().owns_nodes();
         let mut search = search.clone();
         search.unread.retain(|unread| !(self.need_not_be(unread) || owns_nodes && unread.absent));
-        if !owns_nodes || self.writes_audit_files() {
+        let has_audit_files = search.places.iter().any(|it| it.kind == PlaceKind::Audit && it.files > 0);
+        if !owns_nodes || has_audit_files || self.writes_audit_files() {
             return search_doubts(&search);
         }
         // Each node has one entry, its first, which says that it has no audit file.

@@ -27,7 +27,7 @@ impl ReplicationDelays {
         let faults = delaying.map(|(index, fault)| {
             // The end of a storm is not known.
             let is_endless = fault.kind == FaultKind::Storm || fault.stays_down();
-            let over_ms = fault.over_ms().filter(|_| !is_endless).unwrap_or(f64::INFINITY);
+            let over_ms = if is_endless { f64::INFINITY } else { fault.over_ms().unwrap_or(f64::INFINITY) };
             (fault.requested_ms, over_ms + CAUGHT_UP_WITHIN_MS, (index, delays_all(facts, fault, over_ms)))
         });
         Self { faults: faults.collect(), write_pauses: write_pauses(facts) }

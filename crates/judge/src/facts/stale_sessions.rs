@@ -103,7 +103,8 @@ fn find_among(
             continue;
         }
         let Some(&newer) = writes.before(age, sent_us) else { continue };
-        let missed = op.client().filter(|_| !op.is_remote()).and_then(|client| {
+        let client = if op.is_remote() { None } else { op.client() };
+        let missed = client.and_then(|client| {
             let newer = by_session.entry((client, is_read)).or_insert_with(|| {
                 let by_client = by_client.get_or_insert_with(|| group_by_client(operations));
                 Newer::new(
@@ -138,8 +139,8 @@ pub struct Staleness {
     pub noticed: u64,
     pub(super) own_writes: u64,
     pub oldest: Option<Stale>,
-    /// The reads that exceed a limit, the oldest first. Those that a fault can have delayed come last, so that
-    /// they cannot push the others off the list.
+    /// The reads that exceed a limit, the oldest first. Those that a fault can have delayed come last, so
+    /// that they cannot push the others off the list.
     pub beyond: First<(bool, Reverse<u64>, u64), Stale>,
     /// By key, and by the place of the later write.
     pub backwards: First<(u32, u32), [KeyOp; 2]>,

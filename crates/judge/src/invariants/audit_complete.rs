@@ -12,8 +12,8 @@ use super::{Checked, line, listed, not_listed, sentences, through, violation, wh
 use crate::facts::{Facts, FaultFact, audit_doubts, seconds};
 use std::collections::BTreeMap;
 use vaultquake_model::{
-    AuditRead, FaultKind, InvariantId, NodeId, Operation, Unaudited, Verdict, Violation,
-    ViolationCode as Code, counted,
+    AuditMatch, AuditRead, FaultKind, InvariantId, NodeId, Operation, Unaudited, Verdict, Violation,
+    ViolationCode as Code, Workload, counted,
 };
 
 const DESCRIBED_MAX: usize = 50;
@@ -30,10 +30,12 @@ pub fn has_data(facts: &Facts) -> bool {
     has_files && read.acknowledged > without_id_by_design(facts, read)
 }
 
-/// A request of the user or of a preset can have a response without a body, and so without an id.
+/// Responses without a body have no id. Requests of the user and of presets can have such a response.
 fn without_id_by_design(facts: &Facts, read: &AuditRead) -> u64 {
-    let of_user = facts.history().count(|op| op.is_ok() && (op.op.is_user_defined() || op.op.is_preset()));
-    read.unjoinable.min(of_user)
+    let may_lack_id = |op: Workload| {
+        op.is_user_defined() || op.is_preset() || !matches!(op.audit_match(), AuditMatch::RequestId)
+    };
+    read.unjoinable.min(facts.history().count(|op| op.is_ok() && may_lack_id(op.op)))
 }
 
 pub fn check(facts: &Facts) -> Checked {
@@ -182,7 +184,7 @@ mod tests {
     use crate::invariants::testing::{operation, run_of, verdict, write};
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::{RunBuilder, node};
-    use vaultquake_model::{AuditFileRead, Entry, Event, Unread, Workload};
+    use vaultquake_model::{AuditDevice, AuditFileRead, AuditKind, Entry, Event, Unread};
 
     /// Three acknowledged writes, with this result of reading the audit files.
     fn run(read: AuditRead) -> SavedRun {
@@ -286,6 +288,13 @@ mod tests {
         assert!(has_data(&Facts::of(&run(whole()))));
         assert!(!has_data(&Facts::of(&run(AuditRead { acknowledged: 0, audited: 0, ..whole() }))));
         let mut unread = run(AuditRead { files: vec![], ..without(0, 0) });
+        assert!(!has_data(&Facts::of(&unread)), "the blueprint has no audit device");
+        unread
+            .info
+            .scenario
+            .blueprint
+            .audit
+            .push(AuditDevice { kind: AuditKind::File, name: "audit".into() });
         assert!(has_data(&Facts::of(&unread)));
         unread.info.backend = "attach".into();
         assert!(!has_data(&Facts::of(&unread)));

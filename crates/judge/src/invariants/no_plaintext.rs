@@ -134,7 +134,7 @@ mod tests {
         assert_eq!(verdict(check, &run(lost)).0, Verdict::Pass);
         for (entries, expected) in [(1, Verdict::Pass), (2, Verdict::Inconclusive)] {
             let mut search = PlaintextSearch { unread: vec![unread(false); entries], ..searched() };
-            search.places[0].control_found = false;
+            search.places[0] = SearchedPlace { files: 0, control_found: false, ..search.places[0].clone() };
             let mut unaudited = run(search);
             unaudited.info.scenario.blueprint.audit.clear();
             assert_eq!(verdict(check, &unaudited).0, expected);

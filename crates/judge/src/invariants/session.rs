@@ -46,7 +46,8 @@ fn too_old(facts: &Facts, stale: &Stale, limits: StalenessLimits) -> Violation {
     let summary = match &noticed {
         Some((limit, missed)) => describe_noticed(&read, missed, age_ms, *limit),
         None => format!(
-            "a read of key {}{} returned {}, {} after {} had been acknowledged; the limit for `staleness` is {}",
+            "a read of key {}{} returned {}, {} after {} had been acknowledged; the limit for \
+             `staleness` is {}",
             read.key.unwrap_or_default(),
             through(&read),
             if read.is_ok() { state(&read, "an old value") } else { "nothing".to_owned() },

@@ -1,6 +1,6 @@
 //! `snapshot-equal`: a snapshot taken under load contains exactly what was acknowledged before it. To check
-//! this, the run restores each snapshot into a new cluster. Snapshots after a restore of the tested cluster are
-//! left out, because that restore has taken acknowledged writes back.
+//! this, the run restores each snapshot into a new cluster. Snapshots after a restore of the tested cluster
+//! are left out, because that restore has taken acknowledged writes back.
 //!
 //! The snapshot must contain every write that was acknowledged before it was requested, with the acknowledged
 //! value. Writes that were under way may be missing. Every version in the snapshot must come from a request

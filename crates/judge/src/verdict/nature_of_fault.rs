@@ -127,7 +127,7 @@ mod tests {
         for (through, t_s, is_explained) in
             [("n3", 11, false), ("n3", 20, true), ("n3", 27, true), ("n3", 30, false), ("n1", 30, true)]
         {
-            let expected = is_explained.then_some(Excuse::NatureOfFault);
+            let expected = if is_explained { Some(Excuse::NatureOfFault) } else { None };
             assert_eq!(
                 exemption(kill_run().promise("staleness", "<= 1 s").build(), through, t_s),
                 expected,

@@ -12,16 +12,7 @@ use vaultquake_model::record::SavedRun;
 use vaultquake_model::{Event, Operation, Outcome, Workload};
 
 fn verdict(run: &SavedRun) -> (Verdict, Checked) {
-    let mut run = run.clone();
-    run.info.scenario.expect.push("linearizable".into());
-    crate::invariants::testing::verdict(check, &run)
-}
-
-#[test]
-fn reads_of_the_leader_are_needed_only_if_the_check_is_expected() {
-    let run = run_of(vec![write(1, 10, 20), via("n2", read(1, 30, 31))]);
-    assert_eq!(check(&Facts::of(&run)).coverage, Verdict::Pass);
-    assert_eq!(verdict(&run).0, Verdict::Inconclusive);
+    crate::invariants::testing::verdict(check, run)
 }
 
 /// The summary of the only violation, and the operations that prove it.
@@ -164,7 +155,7 @@ fn reads_from_before_the_first_fault_say_nothing_about_it() {
         let faulty = vaultquake_model::testing::RunBuilder::new().phases(0.0, 1e3, 2e3, 5e3);
         let faulty = faulty.requested(1e3, "f1", vaultquake_model::FaultKind::Kill, "follower", &["n3"]);
         let history = run_of(vec![write(1, 10, 20), read(1, 30, 40), write(2, 3_000, 3_010), last]).history;
-        verdict(&SavedRun { history, ..faulty.applied(1_001.0, "f1").build() })
+        verdict(&SavedRun { history, ..faulty.applied(1_001.0, "f1").expect(&["linearizable"]).build() })
     };
     assert_eq!(with_last_read(read(2, 4_000, 4_010)).0, Verdict::Pass);
     let (verdict, found) = with_last_read(via("n2", read(2, 4_000, 4_010)));
@@ -195,9 +186,16 @@ fn deletions_count_when_the_leader_answered_them() {
 }
 
 #[test]
+fn reads_of_the_leader_are_not_needed_unless_the_check_is_expected() {
+    assert_eq!(verdict(&run_of(vec![write(1, 10, 20), via("n2", read(1, 30, 31))])).0, Verdict::Pass);
+}
+
+#[test]
 fn inconclusive_without_reads_or_writes_or_a_whole_history() {
     for operations in [vec![], vec![write(1, 10, 20)], vec![via("n2", read(1, 30, 31)), write(1, 10, 20)]] {
-        let (verdict, found) = verdict(&run_of(operations));
+        let mut run = run_of(operations);
+        run.info.scenario.expect.push("linearizable".into());
+        let (verdict, found) = verdict(&run);
         assert_eq!(verdict, Verdict::Inconclusive);
         assert!(!found.note.is_empty());
     }
