@@ -13,7 +13,9 @@ timeline:
   # Longer than the 10 s after which the leader counts a silent follower as unhealthy.
   - { at: 0s, kill: follower, heal_after: 12s }
 recovery: { within: 60s }
+objectives:
+  - { id: elections, target: "= 0" }
 abort_when: { outage: 30s }
 # There is no failover, so failover.mttr shows nothing here. failover.rto and availability are shown but do not decide
 # the verdict: requests to the dead node fail, whatever the cluster does.
-expect: [no-lost-writes, single-leader, recovery.redundancy]
+expect: [elections, no-lost-writes, single-leader, recovery.redundancy]

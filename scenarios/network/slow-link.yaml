@@ -11,5 +11,7 @@ steady: 10s
 timeline:
   - { at: 0s, degrade: leader, delay: 50ms, heal_after: 20s }
 recovery: { within: 60s }
+objectives:
+  - { id: elections, target: "= 0" }
 abort_when: { outage: 60s }
-expect: [no-lost-writes, single-leader, recovery.redundancy]
+expect: [elections, no-lost-writes, single-leader, recovery.redundancy]

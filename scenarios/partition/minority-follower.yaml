@@ -13,5 +13,7 @@ timeline:
   # Longer than the 10 s after which the leader counts a silent follower as unhealthy.
   - { at: 0s, isolate: follower, heal_after: 20s }
 recovery: { within: 60s }
+objectives:
+  - { id: elections, target: "= 0" }
 abort_when: { outage: 30s }
-expect: [no-lost-writes, single-leader, minority-silent, recovery.redundancy]
+expect: [elections, no-lost-writes, single-leader, minority-silent, recovery.redundancy]

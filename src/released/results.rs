@@ -35,7 +35,8 @@ twin! {
         actions: Vec<ActionRow>, failovers: Vec<Failover>, outages: Vec<Outage>, stale_reads: Vec<StaleReads>,
         rehearsal: Option<Rehearsal>, alerts: Vec<AlertRow>, load: Vec<LoadRow>, budget: Option<Budget>, control: Control,
         phases: Vec<PhaseRow>, overrides: Vec<String>, command: String; invariants: Vec<InvariantRow>
-    } inner { twin: None, sites: None, excuses: Vec::new(), client_failures: ClientFailures::default() } by NewerFields;
+    } inner { twin: None, sites: None, excuses: Vec::new(), client_failures: ClientFailures::default(),
+        account: RunAccount::default() } by NewerFields;
 
     #[derive(Clone, Debug, PartialEq)]
     RunInfo = model::RunInfo {
@@ -88,6 +89,7 @@ fn split_tag(text: &str) -> Option<(&str, &str)> {
 const OF_TWIN: &str = "twin: ";
 /// The excuses come before it, in the same way.
 const OF_EXCUSES: &str = "excuses: ";
+const OF_ACCOUNT: &str = "account: ";
 /// The failures of clients come before the excuses.
 const OF_CLIENT_FAILURES: &str = "client failures: ";
 /// The results of sites come first.
@@ -109,6 +111,9 @@ impl NewerFields for RunResult {
         if !inner.client_failures.is_empty() {
             self.overrides.push(format!("{OF_CLIENT_FAILURES}{}", serde_json::json!(inner.client_failures)));
         }
+        if !inner.account.is_empty() {
+            self.overrides.push(format!("{OF_ACCOUNT}{}", serde_json::json!(inner.account)));
+        }
         if !inner.excuses.is_empty() {
             self.overrides.push(format!("{OF_EXCUSES}{}", serde_json::json!(inner.excuses)));
         }
@@ -117,6 +122,7 @@ impl NewerFields for RunResult {
     fn unpack(&self, inner: &mut model::RunResult) {
         inner.twin = pop_json(&mut inner.overrides, OF_TWIN);
         inner.excuses = pop_json(&mut inner.overrides, OF_EXCUSES).unwrap_or_default();
+        inner.account = pop_json(&mut inner.overrides, OF_ACCOUNT).unwrap_or_default();
         inner.client_failures = pop_json(&mut inner.overrides, OF_CLIENT_FAILURES).unwrap_or_default();
         inner.sites = pop_json(&mut inner.overrides, OF_SITES);
     }

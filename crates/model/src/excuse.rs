@@ -101,7 +101,7 @@ excuses! {
         outcomes: &[Missed],
         leaves: Verdict::Inconclusive,
         covers: "Something that was late while the machine was short of CPU time.",
-        evidence: "An overload, and the time that the servers waited for a core.",
+        evidence: "An overload, and the time that the servers waited for a core, or a stall of the control probe.",
         bound: "The limit holds without that time. A timeout or a count needs waiting for a tenth of the time.",
     }
     FewStragglers {
@@ -125,8 +125,8 @@ excuses! {
         outcomes: &[Missed],
         leaves: Verdict::Inconclusive,
         covers: "A missed objective of a run in which Vaultquake failed, or that has not ended.",
-        evidence: "An error in the journal, a damaged folder, or a load that fell behind.",
-        bound: "Only objectives and the recovery.",
+        evidence: "An error in the journal, a damaged folder, a load that fell behind, or a node that somebody else killed.",
+        bound: "Only objectives, the recovery, and errors, elections or lost nodes without an explanation.",
     }
     FaultWithoutEffect {
         name: "fault-without-effect",

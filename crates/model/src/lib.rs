@@ -77,6 +77,7 @@ pub use result::error_budget::*;
 pub use result::growth::*;
 pub use result::incident::*;
 pub use result::night::*;
+pub use result::run_account::*;
 pub use result::sites::*;
 pub use result::upgrade_steps::*;
 pub use result::violation_code::*;

@@ -225,6 +225,7 @@ fn check(
         load: load_options?,
         shows: shows?,
         action_timeouts: action::timeouts(checker, raw.actions()),
+        action_disruptions: action::disruptions(checker, raw.actions()),
         ..Deployment::default()
     };
     let mut scenario = Scenario {

@@ -10,7 +10,9 @@ use vaultquake_model::record::RunFolder;
 use vaultquake_model::{CONNECTION_LIMIT_ROW, Event, Phase, QUOTA_ROW, Role, Verdict};
 
 fn with_quota(data: &str) -> String {
-    fast(&format!("{{ at: 0s, write: sys/quotas/rate-limit/global, data: {data}, as: operator }}"))
+    fast(&format!(
+        "{{ at: 0s, write: sys/quotas/rate-limit/global, data: {data}, as: operator, disrupts: 1h }}"
+    ))
 }
 
 pub fn a_quota_below_the_load_passes_and_is_named() {

@@ -9,6 +9,7 @@ pub fn base(scenario: &str, summary: &str) -> RunResult {
         twin: None,
         excuses: Vec::new(),
         client_failures: ClientFailures::default(),
+        account: Default::default(),
         sites: None,
         version: 1,
         scenario: scenario.into(),

@@ -11,6 +11,7 @@
 //! * **Stale reads** of such a node are compared with what had been acknowledged when the read was sent. They
 //!   are measured and are no violation: a standby may respond with the data that it has.
 
+mod account;
 mod alerts;
 mod by_second;
 mod catch_up;
@@ -64,6 +65,7 @@ mod voters;
 mod waiting;
 
 pub use crate::history::{KeyOp, Shape, Sizes, value_of};
+pub(crate) use account::{ErrorGroup, ErrorSource, LoadAccount};
 pub use alerts::AlertsSeen;
 pub(crate) use alerts::{Activation, RuleSeen};
 pub(crate) use by_second::by_second;
@@ -96,6 +98,7 @@ pub use route_recovery::RouteRecovery;
 pub(crate) use secrets::ReusedVersions;
 pub(crate) use spans::Spans;
 pub use stale_reads::stale_reads;
+pub(crate) use stale_sessions::DEFAULT_LIMIT_MS;
 pub use stale_sessions::{Anomaly, Staleness};
 pub(crate) use stale_sessions::{Stale, StalenessLimits};
 pub use version_order::{Age, age_of};
@@ -157,6 +160,7 @@ pub struct Facts<'a> {
     leadership: Leadership,
     voters: Vec<voters::Voters<'a>>,
     survey: OnceLock<secrets::Survey>,
+    account: OnceLock<account::Explanations>,
     replication_delays: OnceLock<replication_delays::ReplicationDelays>,
     pub(crate) growth: OnceLock<Assessment>,
 }
@@ -203,6 +207,7 @@ impl<'a> Facts<'a> {
             index,
             voters,
             survey: OnceLock::new(),
+            account: OnceLock::new(),
             replication_delays: OnceLock::new(),
             growth: OnceLock::new(),
         };

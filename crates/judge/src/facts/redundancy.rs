@@ -98,6 +98,16 @@ impl Redundancy {
         self.changes.iter().take_while(|change| change.0 <= t_ms).last().map(|change| change.1)
     }
 
+    /// The times in which a voter was reported as missing or unhealthy.
+    pub(crate) fn gaps(&self) -> impl Iterator<Item = (f64, f64)> {
+        let ends_ms = self.changes.iter().skip(1).map(|next| next.0).chain([f64::INFINITY]);
+        self.changes
+            .iter()
+            .zip(ends_ms)
+            .filter(|(change, _)| !change.1)
+            .map(|(change, end_ms)| (change.0, end_ms))
+    }
+
     /// When autopilot first responded in `[from_ms, until_ms)`.
     pub fn first_heard_ms(&self, from_ms: f64, until_ms: f64) -> Option<f64> {
         let first = self.heard_ms.partition_point(|t_ms| *t_ms < from_ms);

@@ -25,8 +25,10 @@ impl ReplicationDelays {
             fault.applied.is_some() && fault.kind.breaks().contains(&Breakage::Freshness)
         });
         let faults = delaying.map(|(index, fault)| {
-            // The end of a storm is not known.
-            let is_endless = fault.kind == FaultKind::Storm || fault.stays_down();
+            // The end of a storm is not known, and nodes without a quorum never catch up.
+            let has_quorum =
+                || fault.applied_ms().is_some_and(|t_ms| facts.without_quorum_at(t_ms).is_none());
+            let is_endless = fault.kind == FaultKind::Storm || fault.stays_down() && !has_quorum();
             let over_ms = if is_endless { f64::INFINITY } else { fault.over_ms().unwrap_or(f64::INFINITY) };
             (fault.requested_ms, over_ms + CAUGHT_UP_WITHIN_MS, (index, delays_all(facts, fault, over_ms)))
         });

@@ -40,4 +40,23 @@ impl<T> Spans<T> {
         let open = self.open.iter().filter(move |span| span.0 <= to_ms);
         closed.map(|span| &span.3).chain(open.map(|span| &span.1))
     }
+
+    pub fn into_spans(self) -> impl Iterator<Item = (f64, f64, T)> {
+        let closed = self.closed.into_iter().map(|(start_ms, end_ms, _, item)| (start_ms, end_ms, item));
+        closed.chain(self.open.into_iter().map(|(start_ms, item)| (start_ms, f64::INFINITY, item)))
+    }
+
+    /// The times that any span covers, sorted and without overlaps.
+    pub fn merged(&self) -> Vec<(f64, f64)> {
+        let open_ms = self.open.iter().map(|span| span.0).fold(f64::INFINITY, f64::min);
+        let closed = self.closed.iter().take_while(|span| span.0 < open_ms).map(|span| (span.0, span.1));
+        let mut merged: Vec<(f64, f64)> = Vec::new();
+        for (start_ms, end_ms) in closed.chain(open_ms.is_finite().then_some((open_ms, f64::INFINITY))) {
+            match merged.last_mut() {
+                Some(last) if start_ms <= last.1 => last.1 = last.1.max(end_ms),
+                _ => merged.push((start_ms, end_ms)),
+            }
+        }
+        merged
+    }
 }

@@ -16,7 +16,7 @@ use vaultquake_model::{Bound, InvariantId, ObjectiveId, Workload};
 
 /// How old the response of a standby may be, unless the objective `staleness` sets a limit. A healthy standby
 /// is some milliseconds behind.
-pub(super) const DEFAULT_LIMIT_MS: f64 = 5_000.0;
+pub(crate) const DEFAULT_LIMIT_MS: f64 = 5_000.0;
 
 /// A read whose response was already stale when the read was sent.
 #[derive(Clone, Copy)]

@@ -5,11 +5,11 @@
 //! The value of a refused check-and-set must never be read. With an unknown outcome it may be. The check says
 //! little unless several check-and-sets compete, so the note says how often they did.
 
-use super::{Checked, line, listed, through, violation, when};
+use super::{Checked, line, listed, through, violation, when, when_too_few};
 use crate::facts::{Facts, KeyOp};
 use crate::history::{Chunk, First, KeyHistory};
 use foldhash::{HashMap, HashSet};
-use vaultquake_model::{ErrorKind, Outcome, Violation, ViolationCode as Code, Workload};
+use vaultquake_model::{ErrorKind, InvariantId, Outcome, Violation, ViolationCode as Code, Workload};
 
 pub fn has_data(facts: &Facts) -> bool {
     // The first one almost always has a version.
@@ -154,10 +154,13 @@ pub(super) fn conclude(facts: &Facts, found: Vec<CasFindings>) -> Checked {
     let violations = listed(wrong, |at, wrong| describe(facts, at, wrong));
     let first_retry = repeated.iter().min_by_key(|(_, op)| op.at);
     let effect = "it was stored, and then rejected";
+    let retry = first_retry.map_or_else(String::new, |(key, op)| facts.describe_retry(*key, op, effect));
+    let too_few =
+        |condition, text: &str| when_too_few(facts, InvariantId::CasExclusive.name(), condition, text);
     let uncertainties = [
-        first_retry.map_or_else(String::new, |(key, op)| facts.describe_retry(*key, op, effect)),
-        when(acknowledged == 0, "no check-and-set was acknowledged"),
-        when(contended == 0, "no two check-and-sets expected the same version, so none competed"),
+        too_few(true, &retry),
+        too_few(acknowledged == 0, "no check-and-set was acknowledged"),
+        too_few(contended == 0, "no two check-and-sets expected the same version, so none competed"),
     ];
     let extent = when(contended > 0, format!("{contended} versions had more than one check-and-set"));
     Checked::new(acknowledged, uncertainties, violations).noted([extent])
@@ -170,9 +173,7 @@ mod tests {
     use vaultquake_model::{Operation, Verdict};
 
     fn verdict(operations: Vec<Operation>) -> (Verdict, Checked) {
-        let run = run_of(operations);
-        let found = check(&Facts::of(&run));
-        (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
+        crate::invariants::testing::verdict(check, &run_of(operations))
     }
 
     fn fails(operations: Vec<Operation>, reason: &str) {

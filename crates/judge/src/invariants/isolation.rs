@@ -14,10 +14,11 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use std::ops::Range;
 use vaultquake_model::{
-    NodeId, Operation, Outcome, Probe, Requester, Verb, Verdict, ViolationCode as Code, Workload,
+    InvariantId, NodeId, Operation, Outcome, Probe, Requester, Verb, Verdict, ViolationCode as Code, Workload,
 };
 
-/// If fewer of all combinations were answered before, during or after the faults, the row is inconclusive.
+/// If fewer of all combinations were answered before, during or after the faults, an expected row is
+/// inconclusive.
 const ANSWERED_SHARE_MIN: f64 = 0.5;
 
 pub fn has_data(facts: &Facts) -> bool {
@@ -70,7 +71,10 @@ pub fn check(facts: &Facts) -> Checked {
     let has_responded =
         |node: &NodeId| shares.iter().flat_map(|share| &share.answered).any(|(by, _)| *by == node);
     let silent: Vec<_> = nodes.into_iter().filter(|node| !has_responded(node)).map(NodeId::as_str).collect();
-    let is_enough = silent.is_empty() && !shares.is_empty() && shares.iter().all(Share::is_enough);
+    // A scenario that is about something else need not cover all combinations.
+    let is_covered = silent.is_empty() && shares.iter().all(Share::is_enough)
+        || !facts.run.info.scenario.expects(InvariantId::Isolation.name());
+    let is_enough = is_covered && !shares.is_empty();
     let never_own = granted.is_empty();
     let note = sentences([
         when(!silent.is_empty(), format!("no probe got a clear response from {}", silent.join(", "))),

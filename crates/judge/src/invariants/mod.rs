@@ -20,7 +20,9 @@ mod audit_complete;
 mod audit_or_nothing;
 mod cas_exclusive;
 mod clients_recover;
+mod cluster_stable;
 mod damage;
+mod errors_explained;
 mod expired_refused;
 mod finding_conditions;
 mod isolation;
@@ -183,6 +185,8 @@ checkers! {
     AppStarts => starts,
     ResponsesGenuine => responses_genuine,
     AppHidesCredentials => hides_credentials,
+    ErrorsExplained => errors_explained,
+    ClusterStable => cluster_stable,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.
@@ -296,6 +300,12 @@ fn incomplete_history_reason(facts: &Facts) -> Option<&'static str> {
 /// Joins the sentences of a note and leaves out empty ones.
 pub(crate) fn sentences(parts: impl IntoIterator<Item = String>) -> String {
     parts.into_iter().filter(|part| !part.is_empty()).collect::<Vec<_>>().join("; ")
+}
+
+/// A doubt that the run has too few cases to demonstrate the invariant. It counts only if the scenario
+/// expects the invariant. Otherwise it is enough that every case that occurred was checked.
+fn when_too_few(facts: &Facts, id: &str, condition: bool, text: impl Into<String>) -> String {
+    when(condition && facts.run.info.scenario.expects(id), text)
 }
 
 /// The text, or an empty one, which [`sentences`] leaves out.

@@ -3,7 +3,7 @@
 //! A request proves a violation if it was sent to the node after that time had begun and acknowledged before
 //! it ended. Requests that were under way at either end prove nothing.
 
-use super::{Checked, line_at, listed, sentences, violation, when};
+use super::{Checked, line_at, listed, sentences, violation, when_too_few};
 use crate::facts::Facts;
 use crate::history::{First, Request, Requests, Shape};
 use std::collections::BTreeSet;
@@ -120,5 +120,7 @@ pub fn check(facts: &Facts, silenced: &[Silenced], sent: &Sent, labels: &Labels)
             format!("no request was sent to {node}, {}; add a load with `route: any`", labels.whom)
         }));
     let too_few = if silenced.is_empty() { labels.nobody.to_owned() } else { few() };
-    Checked::new(attempts, [untried, when(attempts < ATTEMPTS_MIN, too_few)], violations)
+    let doubts = [(true, untried), (attempts < ATTEMPTS_MIN, too_few)];
+    let doubts = doubts.map(|(holds, doubt)| when_too_few(facts, labels.code.row(), holds, doubt));
+    Checked::new(attempts, doubts, violations)
 }

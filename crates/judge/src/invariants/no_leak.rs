@@ -43,8 +43,10 @@ pub fn complete(facts: &Facts, row: &mut InvariantRow) {
     };
     let is_stretched = facts.run.info.scenario.stretched_to().is_some();
     row.gating |= is_stretched && row.verdict == Verdict::Fail && leaks.any(is_long);
-    row.metrics.get_or_insert_default().growth =
-        if has_data(facts) { Some(Box::new(growth.clone())) } else { None };
+    let metrics = row.metrics.get_or_insert_default();
+    let is_too_short = growth.series.iter().all(|series| series.judged_ms.is_none());
+    metrics.does_not_apply = is_too_short && !row.gating;
+    metrics.growth = if has_data(facts) { Some(Box::new(growth.clone())) } else { None };
 }
 
 fn assessment<'f>(facts: &'f Facts) -> &'f Assessment {

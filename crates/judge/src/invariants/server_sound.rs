@@ -8,7 +8,7 @@
 //! fault has truncated, a server may end in any way.
 
 use super::damage::damaged_by;
-use super::{Checked, line, violation};
+use super::{Checked, SERVER_SOUND, line, violation};
 use crate::facts::logged_errors::{NOT_SERVING, RepeatedError, TAKEOVER_FAILED};
 use crate::facts::{Facts, FaultFact, not_read};
 use vaultquake_model::{
@@ -129,9 +129,13 @@ pub fn check(facts: &Facts) -> Checked {
             None => violations.push(describe_defect(finding)),
         }
     }
+    // The logs of an attached cluster are within reach only if its attach file names them.
+    let info = &facts.run.info;
+    let needs_logs = info.backend_kind().owns_nodes() || info.scenario.expects(SERVER_SOUND);
     match read {
         None => uncertainties.push("the servers' logs were not searched".to_owned()),
-        Some(read) => uncertainties.extend(not_read(&read.unread)),
+        Some(read) if needs_logs => uncertainties.extend(not_read(&read.unread)),
+        Some(read) => notes.extend(not_read(&read.unread)),
     }
     Checked::new(read.map_or(0, |read| read.nodes.len() as u64), uncertainties, violations).noted(notes)
 }

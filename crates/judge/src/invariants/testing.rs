@@ -7,9 +7,29 @@ use vaultquake_model::testing::{RunBuilder, node};
 use vaultquake_model::*;
 
 /// The verdict and the result of a checker for a run. Judging all of it compares that with the result in tiny
-/// pieces.
+/// pieces. The scenario expects the checks that then need a minimum of cases.
 pub fn verdict(check: fn(&Facts) -> Checked, run: &SavedRun) -> (Verdict, Checked) {
-    let found = check(&Facts::of(run));
+    use InvariantId::*;
+    let need_cases = [
+        AuditOrNothing,
+        CasExclusive,
+        ExpiredRefused,
+        Isolation,
+        LeaseExpiry,
+        MinoritySilent,
+        PkiValid,
+        SealedSilent,
+        TransitDecrypts,
+    ];
+    let mut expecting = SavedRun {
+        info: run.info.clone(),
+        journal: run.journal.clone(),
+        history: run.history.clone(),
+        damage: run.damage.clone(),
+        logs: run.logs.clone(),
+    };
+    expecting.info.scenario.expect.extend(need_cases.map(|id| id.name().to_owned()));
+    let found = check(&Facts::of(&expecting));
     crate::verdict::judge(run);
     (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
 }

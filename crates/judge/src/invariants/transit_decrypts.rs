@@ -3,14 +3,15 @@
 //! This covers every ciphertext that an encryption or a rewrap acknowledged. At the end of the run each node
 //! must decrypt all of them. During the load, a wrong plaintext is a violation on any node. A refusal is one
 //! only on the leader, because a standby may not have received the newest version of the key yet. The version
-//! of the key must never go back, neither on a node at the end nor through the leader.
+//! of the key must never go back, neither on a node at the end nor through the leader. A standby must use a
+//! new version after a few seconds, unless a fault keeps it behind.
 
-use super::{Checked, line_at, listed, violation, when};
-use crate::facts::{Facts, KeyOp};
+use super::{Checked, line_at, listed, through, violation, when, when_too_few};
+use crate::facts::{DEFAULT_LIMIT_MS, Facts, KeyOp, seconds};
 use crate::history::{First, KeyHistory, Request, Shape, Terms, value_of};
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
-use vaultquake_model::{Event, NodeId, Outcome, ViolationCode as Code, Workload};
+use vaultquake_model::{Event, InvariantId, NodeId, Outcome, ViolationCode as Code, Workload};
 
 /// Fewer ciphertexts say little about the effect of a fault.
 const CIPHERTEXTS_MIN: usize = 20;
@@ -61,6 +62,8 @@ struct Wrong {
     summary: String,
     indices: Vec<u32>,
     last_line: Option<String>,
+    /// For a standby that is behind: how long ago the newer version was acknowledged.
+    behind_ms: Option<f64>,
 }
 
 /// The acknowledged rotations by version, each with the time at which it or a newer one was first requested.
@@ -89,7 +92,13 @@ impl Rotations {
     /// A version that no rotation brought has a code of its own, because it explains every kind of violation.
     fn wrong(&self, op: Named, otherwise: Code, summary: String, other: Option<u32>) -> Wrong {
         let code = if self.uncertainty(op).is_empty() { otherwise } else { Code::UnacknowledgedKeyVersion };
-        Wrong { code, summary, indices: [op.at].into_iter().chain(other).collect(), last_line: None }
+        Wrong {
+            code,
+            summary,
+            indices: [op.at].into_iter().chain(other).collect(),
+            last_line: None,
+            behind_ms: None,
+        }
     }
 }
 
@@ -135,8 +144,13 @@ pub fn check(facts: &Facts) -> Checked {
         }
     }
     versions_through_the_leader(facts, &rotations, &mut wrong);
-    let violations = listed(wrong, |_, Wrong { code, summary, indices, last_line }| {
-        violation(code, summary, indices.into_iter().map(|at| line_at(facts, at)).chain(last_line).collect())
+    versions_through_standbys(facts, &mut wrong);
+    let violations = listed(wrong, |_, Wrong { code, summary, indices, last_line, behind_ms }| {
+        let evidence = indices.into_iter().map(|at| line_at(facts, at)).chain(last_line);
+        let mut found = violation(code, summary, evidence.collect());
+        found.details.is_only_late = behind_ms.is_some();
+        found.details.duration_ms = behind_ms;
+        found
     });
 
     let refused = facts.history().count(is_refused) > 0;
@@ -152,7 +166,10 @@ pub fn check(facts: &Facts) -> Checked {
         few => format!("only {few} ciphertexts were acknowledged; {CIPHERTEXTS_MIN} are needed"),
     };
     let unchecked = format!("not every ciphertext could be checked on {}", unfinished.join(", "));
-    let uncertainties = [when(ciphertexts < CIPHERTEXTS_MIN, few), when(!unfinished.is_empty(), unchecked)];
+    let uncertainties = [
+        when_too_few(facts, InvariantId::TransitDecrypts.name(), ciphertexts < CIPHERTEXTS_MIN, few),
+        when(!unfinished.is_empty(), unchecked),
+    ];
     let extent =
         format!("{ciphertexts} ciphertexts on {} nodes, {} rotations", nodes.len(), rotations.0.len());
     let rejected = format!("{by_standbys} decryptions of the load were rejected by nodes that did not lead");
@@ -310,6 +327,36 @@ fn versions_through_the_leader(facts: &Facts, rotations: &Rotations, wrong: &mut
     }
 }
 
+fn versions_through_standbys(facts: &Facts, wrong: &mut First<Order, Wrong>) {
+    let named = facts.history().key_versions();
+    let mut rotations: Vec<_> = named
+        .iter()
+        .filter(|op| op.op == Workload::TransitRotate)
+        .map(|op| Named::from_request(&op))
+        .collect();
+    rotations.sort_unstable();
+    for op in named.iter().filter(|op| op.op.makes_a_ciphertext() && !is_by_leader(facts, op)) {
+        let behind_ms = |rotation: &Named| op.sent_ms() - rotation.done_us as f64 / 1e3;
+        let old_enough = &rotations[..rotations.partition_point(|it| behind_ms(it) > DEFAULT_LIMIT_MS)];
+        let Some((version, newer)) = op.number.zip(old_enough.last()) else { continue };
+        let is_delayed = || {
+            let request = KeyOp::from_operation(&facts.operation(op.at), op.at, false);
+            facts.fault_that_delayed(op.node.as_ref(), &request).is_some()
+        };
+        if let Some(newer_version) = newer.version.filter(|newer| *newer > version && !is_delayed()) {
+            let summary = format!(
+                "a ciphertext{} has version {version} of the key, {} after the rotation to version {newer_version}",
+                through(&facts.operation(op.at)),
+                seconds(behind_ms(newer))
+            );
+            let indices = vec![newer.at, op.at];
+            let behind_ms = Some(behind_ms(newer));
+            let found = Wrong { code: Code::OldKeyVersionUsed, summary, indices, last_line: None, behind_ms };
+            wrong.push(Order::OldVersion, found);
+        }
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -413,6 +460,8 @@ mod tests {
         for fine in [sealed(30, 1, 1_000), via("n2", sealed(30, 1, 2_000))] {
             assert_eq!(verdict(check, &run(vec![rotated(1_000), fine])).0, Verdict::Pass);
         }
+        let old = run(vec![rotated(1_000), via("n2", sealed(30, 1, 6_100))]);
+        fails_with(&old, "through n2 has version 1 of the key, 5.1 s after the rotation to version 2");
         let mut behind = run(vec![rotated(1_000)]);
         for entry in &mut behind.journal {
             if let Event::DecryptionDone { node, key_version, .. } = &mut entry.event

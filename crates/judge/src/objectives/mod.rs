@@ -176,6 +176,7 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         ObjectiveId::ClientStaleness => clients::staleness(facts, bound),
         ObjectiveId::ClientLostTokens => clients::lost_tokens(facts, bound),
         ObjectiveId::ClientStartup => pod_startup::judge(facts, bound),
+        ObjectiveId::Elections => Measurement::exact(&bound, facts.account().elections.len() as f64).into(),
         ObjectiveId::Quorum => quorum::judge(facts, bound),
         ObjectiveId::BackupEncrypted => audit::backups(facts, bound),
         // `service_level` judges the first three, and no run can measure the others.

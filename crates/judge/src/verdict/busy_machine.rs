@@ -3,7 +3,9 @@
 
 use super::missed_shares::is_missed_without;
 use crate::facts::leadership_from_logs::{Mark, marks};
-use crate::facts::{DEFAULT_CONTAMINATION_MS, ELECTION_MS, Facts, FaultFact, Spans, Waiting, seconds};
+use crate::facts::{
+    Contamination, DEFAULT_CONTAMINATION_MS, ELECTION_MS, Facts, FaultFact, Spans, Waiting, seconds,
+};
 use crate::history::{Request, Shape};
 use crate::invariants::time_span_ms;
 use crate::objectives::{
@@ -21,7 +23,7 @@ const WAKE_UPS_PER_REQUEST: f64 = 4.0;
 /// A write also waits until the leader and a follower have each stored it, synced their disk and responded,
 /// and until the leader has applied and synced it.
 const WAKE_UPS_PER_WRITE: f64 = WAKE_UPS_PER_REQUEST + 8.0;
-/// Other processes can hold up a few requests for so long, even while cores are free. A sync waits for their
+/// Other processes that overload the machine can hold up a few requests for so long. A sync waits for their
 /// writes to the disk, which no probe measures.
 const STALL_BY_OTHERS_MS: f64 = 2_000.0;
 /// Without waiting, a follower has learnt of a change and a lease has ended after this time.
@@ -33,6 +35,10 @@ const STARVED_SHARE: f64 = 0.8;
 const NOTICEABLE_SHARE: f64 = 0.1;
 /// A ramp fills the machine only in its last stages, so the busiest time of this length counts.
 const RAMP_PEAK_MS: f64 = 5_000.0;
+/// A leader with the fastest timing gives up when it has not heard from its followers for this long.
+const STANDSTILL_MS: f64 = 500.0;
+/// On a machine whose timers are this late, polls and requests time out.
+const STARVED_PROBE_MS: f64 = 100.0;
 const MEDIAN_PERCENT: f64 = 50.0;
 
 pub(super) struct RequestWait {
@@ -217,7 +223,10 @@ impl<'f> BusyMachine<'f> {
         let wake_ups = if is_write { WAKE_UPS_PER_WRITE } else { WAKE_UPS_PER_REQUEST };
         let mut ms = took_ms * self.waiting.share_between(start_ms, end_ms)
             + wake_ups * self.usual_stall_ms(start_ms, end_ms);
-        if percent > MEDIAN_PERCENT && others.is_some() && (is_write || slow_probe.is_some()) {
+        if percent > MEDIAN_PERCENT
+            && others.is_some()
+            && (slow_probe.is_some() || is_write && overload.is_some())
+        {
             ms = ms.max(STALL_BY_OTHERS_MS);
         }
         if slow_probe.is_some() && overload.is_some() {
@@ -249,19 +258,44 @@ impl<'f> BusyMachine<'f> {
 
     /// The evidence, if waiting explains the violation.
     pub fn explains_violation(&self, violation: &Violation) -> Option<String> {
-        let overload = self.overload.as_ref()?;
         if !is_only_late(self.facts, violation) {
             return None;
         }
-        let is_explained = match violation.details.duration_ms {
-            Some(took_ms) => self.explains_delay(took_ms, |ms| ms <= USUAL_LAG_MS).is_some(),
-            // Nobody knows how long a request would have taken that timed out, or met an election.
-            None => {
-                let (from_ms, until_ms) = time_span_ms(violation).unwrap_or((0.0, self.facts.end_ms));
-                self.waiting.share_between(from_ms - ELECTION_MS, until_ms) >= NOTICEABLE_SHARE
-            }
-        };
-        if is_explained { Some(overload.clone()) } else { None }
+        if let Some(took_ms) = violation.details.duration_ms {
+            return self.explains_delay(took_ms, |ms| ms <= USUAL_LAG_MS).and(self.overload.clone());
+        }
+        // Nobody knows how long a request would have taken that timed out, or met an election.
+        let (start_ms, until_ms) = time_span_ms(violation).unwrap_or((0.0, self.facts.end_ms));
+        let from_ms = start_ms - ELECTION_MS;
+        let at_that_time = || self.facts.overload_in(from_ms, until_ms).map(|overload| overload.to_string());
+        let has_waited = self.waiting.share_between(from_ms, until_ms) >= NOTICEABLE_SHARE;
+        let overload = if has_waited { self.overload.clone().or_else(at_that_time) } else { None };
+        let is_of_account = matches!(
+            violation.typed_code(),
+            Some(Code::UnexplainedErrors | Code::UnexplainedElection | Code::UnexplainedNodeDown)
+        );
+        if overload.is_some() || !is_of_account {
+            return overload;
+        }
+        // The control probe also shows that this machine was too slow to watch an attached cluster.
+        self.standstill_before(start_ms, until_ms).or_else(|| {
+            let late = Contamination::of(&self.facts.control, from_ms, until_ms, STARVED_PROBE_MS);
+            let evidence = format!("timers on this machine were more than {STARVED_PROBE_MS} ms late");
+            (late.bad_ms > late.covered_ms * NOTICEABLE_SHARE).then_some(evidence)
+        })
+    }
+
+    /// The evidence, if the whole machine stood still when the trouble began, and the trouble ended with the
+    /// election that this can cause.
+    fn standstill_before(&self, start_ms: f64, until_ms: f64) -> Option<String> {
+        let windows = self.facts.control.iter();
+        let near = windows.filter(|it| it.end_ms >= start_ms - ELECTION_MS && it.start_ms <= until_ms);
+        let stall_ms = near.map(|it| it.stall_max_ms).fold(0.0, f64::max);
+        if stall_ms >= STANDSTILL_MS && until_ms - start_ms <= stall_ms + ELECTION_MS {
+            Some(format!("this machine stood still for {}", seconds(stall_ms)))
+        } else {
+            None
+        }
     }
 }
 

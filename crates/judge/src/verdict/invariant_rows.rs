@@ -1,20 +1,24 @@
 //! The rows of invariants, and what the policy is told of them. Every violation counts, whether or not the
-//! scenario expects its row. `expect` only says which rows must have been decided.
+//! scenario expects its row. So does a safety check that applies and could not be completed. `expect` adds
+//! that the run must have enough cases to demonstrate the invariant.
 
+use super::account_rows::first_request;
 use super::busy_machine::BusyMachine;
 use super::catch_panic::guarded;
+use super::objective_rows::Circumstances;
 use super::{nature_of_fault, undecide};
-use crate::facts::Facts;
+use crate::facts::{ErrorSource, Facts, FaultFact, Shape};
 use crate::invariants::{
     Checked, Checker, KnownFindings, UncutRow, add_metrics, applications, check_together, of_the_scenario,
-    tolerated_stragglers, uncut_row, unjudged,
+    sentences, time_span_ms, tolerated_stragglers, uncut_row, unjudged,
 };
 use rayon::prelude::*;
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
-    Application, Breakage, CheckOutcome, Event, Excuse, InvariantId, InvariantRow, Replica, ReplicaState,
-    Verdict, Violation, ViolationCode as Code, is_invalidated_by_restore,
+    Application, Breakage, CheckOutcome, Event, Excuse, InvariantId, InvariantRow, NodeEnded, Verdict,
+    Violation, ViolationCode as Code, is_invalidated_by_restore,
 };
 use vaultquake_policy::Observation;
 
@@ -36,25 +40,21 @@ enum CheckResult {
 }
 
 /// `is_valid` says whether the run can have a verdict.
-pub(super) fn invariant_rows(facts: &Facts, busy_machine: &BusyMachine, is_valid: bool) -> InvariantRows {
+pub(super) fn invariant_rows(circumstances: &Circumstances, is_valid: bool) -> InvariantRows {
+    let &Circumstances { facts, busy_machine, harness_failure } = circumstances;
     let checked = check_all(facts);
-    let claims = Claims { facts, busy_machine, knowledge: KnownFindings::in_run(facts, is_valid) };
+    let knowledge = KnownFindings::in_run(facts, is_valid);
+    let claims =
+        Claims { facts, busy_machine, harness_failure, knowledge, is_valid, stragglers: OnceCell::new() };
     let mut all = InvariantRows { rows: Vec::new(), observations: Vec::new(), lost_writes: 0 };
     for (id, found) in checked {
         match found {
             Ok(CheckResult::Checked(found)) => {
-                let is_required = is_expected(id, facts) || is_valid && lacks_usual_evidence(facts, id);
-                let mut uncut = uncut_row(id.name(), is_required, found, &claims.knowledge);
+                let mut uncut = uncut_row(id.name(), is_expected(id, facts), found, &claims.knowledge);
                 add_metrics(id, facts, &mut uncut.row);
+                note_if_nothing_happened(&mut uncut.row);
                 if id == InvariantId::NoLostWrites {
                     all.lost_writes = uncut.unknown;
-                }
-                if id == InvariantId::LeaseExpiry
-                    && let Some(evidence) = tolerated_stragglers(facts)
-                {
-                    let mut observation = Observation::new(id.name(), CheckOutcome::Missed);
-                    observation.claim(Excuse::FewStragglers, evidence);
-                    all.observations.push(observation);
                 }
                 all.add(&claims, uncut);
             }
@@ -88,33 +88,48 @@ fn is_expected(id: InvariantId, facts: &Facts) -> bool {
     facts.run.info.scenario.expects(id.name())
 }
 
-/// Whether the evidence is missing that every run on a working cluster has, whatever it expects.
-fn lacks_usual_evidence(facts: &Facts, id: InvariantId) -> bool {
-    let has = |is_wanted: &dyn Fn(&Event) -> bool| facts.events().any(|(_, event)| is_wanted(event));
-    match id {
-        InvariantId::NoLostWrites => {
-            !has(&|event| matches!(event, Event::ReadBack { .. } | Event::ValueReadBack { .. }))
-                || !has(&|event| matches!(event, Event::ReadBackDone { .. }))
-        }
-        // A node that runs, and whose store is too old to be compared, may have stopped replicating.
-        InvariantId::ReplicasEqual => {
-            let running = facts.running_at_end();
-            let is_left_behind = |replica: &Replica| {
-                matches!(replica.state, ReplicaState::TooFarBehind { .. }) && running.contains(&&replica.node)
-            };
-            has(
-                &|event| matches!(event, Event::ReplicasCompared(all) if all.replicas.iter().any(is_left_behind)),
-            )
-        }
+/// A check that had no case to judge has not passed.
+fn note_if_nothing_happened(row: &mut InvariantRow) {
+    if !row.gating && row.verdict == Verdict::Pass && row.checked == 0 && row.violations.is_empty() {
+        row.verdict = Verdict::Inconclusive;
+        row.note = sentences(["the run had no case to check".to_owned(), std::mem::take(&mut row.note)]);
+        row.metrics.get_or_insert_default().does_not_apply = true;
+    }
+}
+
+/// Whether the violation is a delay that sound runs have too, so that its row need not be red.
+fn is_ordinary_delay(violation: &Violation) -> bool {
+    match violation.details.excused_by {
+        Some(Excuse::FewStragglers) => true,
+        Some(Excuse::NatureOfFault) => violation.typed_code() == Some(Code::StaleRead),
         _ => false,
     }
 }
 
+/// Whether the row belongs to the account, or can show a safety violation.
+fn must_be_complete(row: &InvariantRow) -> bool {
+    let is_of_account = [InvariantId::ErrorsExplained, InvariantId::ClusterStable].map(InvariantId::name);
+    let is_about_safety = Code::of_row(&row.id).any(|code| !code.is_about_service());
+    (is_about_safety || is_of_account.contains(&row.id.as_str())) && !row.does_not_apply()
+}
+
+/// Whether the run has said at its start that it would collect the evidence for this check.
+fn is_planned(facts: &Facts, id: InvariantId) -> bool {
+    let lists_it = |checks: &[String]| checks.iter().any(|check| check == id.name());
+    facts.events().any(|(_, event)| matches!(event, Event::ChecksPlanned { checks } if lists_it(checks)))
+}
+
 fn check_all(facts: &Facts) -> Vec<(InvariantId, Result<CheckResult>)> {
     let scenario = &facts.run.info.scenario;
-    let has_row = |id: InvariantId| scenario.expects(id.name()) || (Checker::new(id).has_data)(facts);
-    let is_undone =
-        |id: InvariantId| !scenario.expects(id.name()) && is_invalidated_by_restore(scenario, id.name());
+    let has_row = |id: InvariantId| {
+        scenario.expects(id.name()) || (Checker::new(id).has_data)(facts) || is_planned(facts, id)
+    };
+    // `snapshot-equal` judges only the snapshots from before a restore.
+    let is_undone = |id: InvariantId| {
+        id != InvariantId::SnapshotEqual
+            && !scenario.expects(id.name())
+            && is_invalidated_by_restore(scenario, id.name())
+    };
     // After a panic each runs again by itself, so that only one row is lost.
     let together = guarded(|| check_together(facts, |id| !is_undone(id) && has_row(id))).unwrap_or_default();
     let check = |id: InvariantId| match together.iter().find(|(done, _)| *done == id) {
@@ -171,7 +186,13 @@ impl InvariantRows {
         // Violations that were only counted may be of any kind, unless a fault explains all the others.
         let is_all_natural =
             row.violations.iter().all(|it| it.details.excused_by == Some(Excuse::NatureOfFault));
-        row.gating = is_required || worst != Verdict::Pass || uncut.counted > 0 && !is_all_natural;
+        let is_incomplete = if uncut.counted > 0 {
+            !is_all_natural
+        } else {
+            // An invalid run cannot pass anyway, and its own reasons say why evidence is missing.
+            uncut.rest == Verdict::Inconclusive && claims.is_valid && must_be_complete(row)
+        };
+        row.gating = is_required || worst != Verdict::Pass || is_incomplete;
         if row.gating {
             observations.push(Observation::judged(&row.id, uncut.rest));
             if let Some(reason) = undecided_reason
@@ -180,6 +201,8 @@ impl InvariantRows {
                 undecide(&mut row.verdict, &mut row.note, &reason);
             }
             row.verdict = worst.max(uncut.rest);
+        } else if !row.violations.is_empty() && row.violations.iter().all(is_ordinary_delay) {
+            row.verdict = if uncut.counted > 0 { Verdict::Pass } else { uncut.rest };
         }
         self.observations.extend(observations);
         self.rows.push(uncut.cut());
@@ -190,7 +213,12 @@ impl InvariantRows {
 struct Claims<'f> {
     facts: &'f Facts<'f>,
     busy_machine: &'f BusyMachine<'f>,
+    harness_failure: Option<&'static str>,
     knowledge: KnownFindings<'f>,
+    /// Whether the run can have a verdict.
+    is_valid: bool,
+    /// The evidence for the excuse `few-stragglers`.
+    stragglers: OnceCell<Option<String>>,
 }
 
 impl Claims<'_> {
@@ -232,7 +260,55 @@ impl Claims<'_> {
         if let Some(evidence) = self.busy_machine.explains_violation(violation) {
             claims.push((Excuse::BusyMachine, evidence));
         }
+        claims.extend(self.of_its_kind(violation));
         claims
+    }
+
+    /// The evidence, if somebody else had killed a node when the violation began, such as the OOM killer.
+    fn foreign_kill(&self, violation: &Violation) -> Option<String> {
+        /// A run notices the end of a process this much later than its clients do.
+        const NOTICED_WITHIN_MS: f64 = 2_000.0;
+        let (start_ms, _) = time_span_ms(violation)?;
+        self.facts.events().find_map(|(t_ms, event)| {
+            let Event::NodeEnded(NodeEnded { node, killed: true, .. }) = event else { return None };
+            let is_its_fault = |fault: &FaultFact| {
+                fault.applied.is_some() && fault.nodes.contains(node) && fault.is_felt_in(t_ms, t_ms)
+            };
+            let is_cause =
+                t_ms <= start_ms + NOTICED_WITHIN_MS && !self.facts.faults.iter().any(is_its_fault);
+            is_cause.then(|| format!("somebody else killed {node}"))
+        })
+    }
+
+    fn of_its_kind(&self, violation: &Violation) -> Option<(Excuse, String)> {
+        match violation.typed_code()? {
+            Code::DatabaseUserOutlivedLease if violation.details.is_only_late => {
+                let slow = "the machine or other requests to the database were slow when the lease expired";
+                Some(match self.stragglers.get_or_init(|| tolerated_stragglers(self.facts)) {
+                    Some(evidence) => (Excuse::FewStragglers, evidence.clone()),
+                    None => (Excuse::BusyMachine, slow.to_owned()),
+                })
+            }
+            // After a failure of Vaultquake, the record of the fault that explains it may be missing.
+            Code::UnexplainedErrors | Code::UnexplainedElection | Code::UnexplainedNodeDown
+                if let Some(failure) =
+                    self.harness_failure.map(str::to_owned).or_else(|| self.foreign_kill(violation)) =>
+            {
+                Some((Excuse::HarnessFailure, failure))
+            }
+            Code::UnexplainedErrors => {
+                let op = first_request(violation)?;
+                match ErrorSource::of(&Shape::from_operation(&op)) {
+                    ErrorSource::Harness => Some((Excuse::HarnessFailure, op.error?.name().to_owned())),
+                    ErrorSource::ConnectionLimit => {
+                        let waited = "the requests timed out while they waited for a free connection";
+                        Some((Excuse::ConnectionLimit, waited.to_owned()))
+                    }
+                    ErrorSource::Server | ErrorSource::Slowness => None,
+                }
+            }
+            _ => None,
+        }
     }
 }
 

@@ -9,6 +9,7 @@
 //!   a tenth of all operations were sent late. Latencies and outages, which a stall would falsify, are
 //!   checked where they are judged.
 
+mod account_rows;
 mod action_rows;
 mod busy_machine;
 mod catch_panic;
@@ -59,8 +60,8 @@ use invariant_rows::{InvariantRows, invariant_rows};
 use objective_rows::{Circumstances, objective_rows};
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
-    Application, ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveId, ObjectiveRow,
-    PhaseRow, Rehearsal, RunResult, Verdict,
+    Application, Budget, ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveId,
+    ObjectiveRow, PhaseRow, Rehearsal, RunResult, Verdict,
 };
 use vaultquake_policy::{Decision, Observation, decide};
 
@@ -156,10 +157,6 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
     let unfinished = if !facts.run.journal.is_empty() && !facts.run.ended() { unfinished } else { None };
     let validity = run_validity::reasons(facts, unfinished);
     let busy_machine = BusyMachine::new(facts);
-    let (invariants, load) = rayon::join(
-        || invariant_rows(facts, &busy_machine, validity.is_empty()),
-        || load_rows::load_rows(facts),
-    );
     let harness_failure = if validity.iter().all(|reason| reason.cause != Cause::Harness) {
         None
     } else if unfinished.is_some() && harness_failed(facts.run).is_none() {
@@ -168,7 +165,10 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
         Some("Vaultquake itself had a problem")
     };
     let circumstances = Circumstances { facts, busy_machine: &busy_machine, harness_failure };
-    let (mut objectives, of_objectives) = objective_rows(&circumstances, &invariants);
+    let (invariants, load) =
+        rayon::join(|| invariant_rows(&circumstances, validity.is_empty()), || load_rows::load_rows(facts));
+    let (mut objectives, of_objectives) =
+        objective_rows(&circumstances, &invariants.rows, invariants.lost_writes);
     let InvariantRows { rows: mut invariants, mut observations, .. } = invariants;
     observations.extend(of_objectives);
     let recovery = recovery::observe(&circumstances, &mut objectives);
@@ -201,6 +201,13 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
         objectives.extend(overload);
     }
     let info = &facts.run.info;
+    let account = account_rows::account(facts, &invariants);
+    // Requests that fail without a fault fail all month.
+    let unexplained_percent = account.unexplained_errors.as_ref().map_or(0.0, |rate| rate.percent);
+    let budget = objectives::budget(facts).map(|budget| Budget {
+        projected_month_percent: (budget.projected_month_percent - unexplained_percent).max(0.0),
+        ..budget
+    });
     RunResult {
         version: RESULT_VERSION,
         twin: info.scenario.deployment.provenance.clone(),
@@ -223,7 +230,8 @@ fn result_so_far(facts: &Facts, unfinished: Option<Unfinished>) -> RunResult {
         rehearsal: rehearsal(facts, verdict),
         alerts: facts.alerts().map(|seen| seen.rows).unwrap_or_default(),
         load,
-        budget: objectives::budget(facts),
+        budget,
+        account,
         control: control(facts),
         phases: facts.phases.iter().map(|span| span.row()).collect::<Vec<PhaseRow>>(),
         overrides: (own_files::what_ran(facts).into_iter())
@@ -299,7 +307,7 @@ fn reasons(
         let promised = if has_limit { format!("promised {}, ", row.target) } else { String::new() };
         reasons.push(format!("{} {}: {promised}{measured}{note}", row.id, row.verdict));
     }
-    others.sort_by_key(|row| gravity(row));
+    others.sort_by_key(|row| (gravity(row), row.verdict != Verdict::Fail));
     reasons.extend(others.into_iter().map(reason));
     reasons
 }

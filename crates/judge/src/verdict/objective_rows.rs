@@ -2,15 +2,14 @@
 
 use super::busy_machine::BusyMachine;
 use super::catch_panic::guarded;
-use super::invariant_rows::InvariantRows;
 use super::{NOT_EXPECTED, limited_load, own_files, undecide};
 use crate::facts::Facts;
 use crate::invariants::unjudged;
 use crate::objectives::{self, LostWrites, Promise};
 use rayon::prelude::*;
 use vaultquake_model::{
-    CheckOutcome, Excuse, InvariantId, ObjectiveId, ObjectiveRow, Phase, ServiceLevel, Verdict, is_exercised,
-    is_invalidated_by_restore,
+    CheckOutcome, Excuse, InvariantId, InvariantRow, ObjectiveId, ObjectiveRow, Phase, ServiceLevel, Verdict,
+    is_exercised, is_invalidated_by_restore,
 };
 use vaultquake_policy::Observation;
 
@@ -35,13 +34,14 @@ pub(super) struct Circumstances<'f> {
 
 pub(super) fn objective_rows(
     circumstances: &Circumstances,
-    invariants: &InvariantRows,
+    invariants: &[InvariantRow],
+    lost_writes: u64,
 ) -> (Vec<ObjectiveRow>, Vec<Observation>) {
     let facts = circumstances.facts;
     let info = &facts.run.info;
     let unchecked = unjudged(InvariantId::NoLostWrites.name(), false, "no write was acknowledged".into());
-    let writes = invariants.rows.iter().find(|row| row.id == unchecked.id).unwrap_or(&unchecked);
-    let lost = LostWrites { row: writes, lost: invariants.lost_writes };
+    let writes = invariants.iter().find(|row| row.id == unchecked.id).unwrap_or(&unchecked);
+    let lost = LostWrites { row: writes, lost: lost_writes };
     let mut promises = objectives::promises(facts);
     promises.retain(|promise| !is_invalidated_by_restore(&info.scenario, &promise.id));
     let judge = |promise: &Promise| {

@@ -115,7 +115,14 @@ fn faults_without_evidence_are_inconclusive() {
     inconclusive(&down, "did not take effect: n1 is already down");
     inconclusive(&without(passing(), applied), "no evidence that fault f1 (kill leader) took effect");
     inconclusive(&without(passing(), healed), "no evidence that fault f1 (kill leader) was healed");
-    inconclusive(&without(passing(), requested), "planned 1 times but started 0 times");
+    // The leader then died without any fault.
+    let unprovoked = judge(&without(passing(), requested));
+    assert_eq!(unprovoked.verdict, Verdict::Fail);
+    assert!(
+        unprovoked.reasons[0].contains("planned 1 times but started 0 times"),
+        "{:?}",
+        unprovoked.reasons
+    );
     let heal_failed = Event::HealFailed { fault: "f1".into(), reason: "stays sealed".into() };
     inconclusive(&with(passing(), 26_000.0, heal_failed.clone()), "without a forced restart: stays sealed");
     inconclusive(

@@ -53,16 +53,16 @@ fn row(run: &SavedRun, id: &str) -> ObjectiveRow {
 }
 
 #[test]
-fn refusals_of_a_quota_are_counted_and_a_load_that_is_shut_out_does_not_pass() {
+fn refusals_of_a_quota_are_counted_and_fail_the_run() {
     let run = || steady_run().build();
     let plain = judge(&run());
     assert!(plain.verdict == Verdict::Pass && plain.objectives.iter().all(|row| row.id != QUOTA_ROW));
     let limited = changed(run(), |number, _| number % 2 == 1, status(429));
-    assert_eq!(judge(&limited).verdict, Verdict::Pass);
+    assert_eq!(judge(&limited).verdict, Verdict::Fail);
     let counted = row(&limited, QUOTA_ROW);
     assert_eq!((counted.measured, counted.samples), (Some(1_600.0), 3_840));
     let shut_out = judge(&changed(run(), |_, at_s| at_s >= 20.0, status(429)));
-    assert_eq!(shut_out.verdict, Verdict::Inconclusive);
+    assert_eq!(shut_out.verdict, Verdict::Fail);
     assert!(shut_out.reasons[0].contains("a quota refused"), "{:?}", shut_out.reasons);
 }
 

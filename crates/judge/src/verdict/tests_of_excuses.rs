@@ -208,7 +208,7 @@ fn a_cluster_that_stops_serving_again_after_its_recovery_does_not_pass() {
         op.status = Some(503);
     }
     let result = judge(&run);
-    assert_eq!(result.verdict, Verdict::Inconclusive);
+    assert_eq!(result.verdict, Verdict::Fail);
     assert!(result.reasons[0].contains("none succeeded in the last 2 s"), "{:?}", result.reasons);
 }
 

@@ -14,6 +14,7 @@ fn voters(healthy: &[&str], unhealthy: &[&str], failure_tolerance: u8) -> Event 
 fn replaced(outage_ms: std::ops::Range<f64>) -> RunBuilder {
     let write =
         move |t_ms| if outage_ms.contains(&t_ms) { Response::refused(1.0) } else { Response::ok(2.0) };
+    let polls_ms = (150..600).map(|poll| f64::from(poll) * 100.0);
     RunBuilder::new()
         .load("kv2.write", "leader", 20.0)
         .phases(2e3, 12e3, 45e3, 60e3)
@@ -24,6 +25,10 @@ fn replaced(outage_ms: std::ops::Range<f64>) -> RunBuilder {
         .role("n3", 12_020.0, Role::Unreachable, 12e3)
         .requested(14e3, "f2", FaultKind::Join, "n4", &["n4"])
         .role("n4", 15e3, Role::Standby, 15e3)
+        .event(
+            60e3,
+            Event::Indices { node: node("n4"), samples: polls_ms.map(|t_ms| (t_ms, 1, 1)).collect() },
+        )
         .applied(16e3, "f2")
         .event(16e3, voters(&["n1", "n2", "n4"], &["n3"], 0))
         .traffic(0, 0.0, 60e3, write)

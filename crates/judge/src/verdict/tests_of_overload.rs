@@ -92,8 +92,8 @@ fn a_busy_machine_delays_writes_as_it_delays_reads() {
         ("write.p50", BUILDING, 0.5, 600.0, Fail),
         ("write.p50", ONE_BUSY_CORE, 4.0, 90.0, Inconclusive),
         ("write.p50", ONE_BUSY_CORE, 4.0, 200.0, Fail),
-        ("write.p99", ONE_BUSY_CORE, 0.5, 1_300.0, Inconclusive),
-        ("write.p99", ONE_BUSY_CORE, 0.5, 2_500.0, Fail),
+        ("write.p99", BUILDING, 0.5, 1_300.0, Inconclusive),
+        ("write.p99", ONE_BUSY_CORE, 0.5, 1_300.0, Fail),
         ("write.p99", IDLE, 0.5, 55.0, Fail),
     ] {
         let run = RunBuilder::new()

@@ -94,7 +94,9 @@ fn random_runs_with_planted_bugs_have_the_same_result_from_a_folder_in_tiny_piec
         let (found, found_picture) = from_folder(&run, sizes);
         assert_same(&found, &whole, &format!("seed {seed}"));
         assert!(found_picture == picture, "seed {seed}");
-        assert!(bugs > 0 || whole.verdict == Verdict::Pass, "seed {seed}: {:?}", whole.reasons);
+        // The simulated load also reads secrets before their first write.
+        let is_sound = whole.reasons.iter().all(|reason| reason.contains("(no such secret)"));
+        assert!(bugs > 0 || is_sound, "seed {seed}: {:?}", whole.reasons);
         failed += u64::from(whole.verdict == Verdict::Fail);
     }
     assert!(failed > seeds / 4, "{failed}");

@@ -92,6 +92,7 @@ pub struct LoadEngine {
     /// The keys with an acknowledged write, and the newest acknowledged version of each.
     written: Mutex<BTreeMap<u32, u64>>,
     last_write_ack_us: AtomicU64,
+    last_failure_us: AtomicU64,
     counted_from_us: AtomicU64,
     /// The successful operations of the loads that were due since `counted_from_us`: first all others, then
     /// writes.
@@ -142,6 +143,7 @@ impl LoadEngine {
             exhausted: AtomicBool::new(false),
             written: Mutex::default(),
             last_write_ack_us: AtomicU64::new(0),
+            last_failure_us: AtomicU64::new(0),
             counted_from_us: AtomicU64::new(0),
             successes: Default::default(),
             outcomes: Default::default(),
@@ -357,6 +359,13 @@ impl LoadEngine {
         self.last_write_ack_us.load(Ordering::Relaxed)
     }
 
+    /// How long ago a request of a load last failed. A secret that is gone does not count, because it stays
+    /// gone.
+    pub fn since_last_failure(&self) -> Duration {
+        let last_us = self.last_failure_us.load(Ordering::Relaxed);
+        Duration::from_micros(self.us(Instant::now()).saturating_sub(last_us))
+    }
+
     pub fn written_keys(&self) -> Vec<u32> {
         self.written.lock().unwrap().keys().copied().collect()
     }
@@ -482,8 +491,13 @@ impl LoadEngine {
         {
             self.successes[usize::from(op.stores_a_version())].fetch_add(1, Ordering::Relaxed);
         }
+        let is_refused_correctly =
+            matches!(operation.error, Some(ErrorKind::CasConflict | ErrorKind::Denied));
+        let has_failed = !operation.is_ok() && !is_refused_correctly;
+        if load.is_some() && has_failed && operation.error != Some(ErrorKind::NotFound) {
+            self.last_failure_us.fetch_max(operation.done_us, Ordering::Relaxed);
+        }
         if load.is_some() && (op.reads_a_secret() || op.stores_a_version()) {
-            let has_failed = !operation.is_ok() && operation.error != Some(ErrorKind::CasConflict);
             self.outcomes[usize::from(op.stores_a_version())][usize::from(has_failed)]
                 .fetch_add(1, Ordering::Relaxed);
         }

@@ -3,6 +3,7 @@
 use super::descriptor::{Applies, Criterion, READS_AUDIT_FILES, SEARCHES_FOR_SECRETS, criteria};
 use super::features::divides;
 use super::scenario_requirements::*;
+use crate::{BackendKind, Scenario};
 
 criteria! {
     /// What must hold in a run. Results list invariants in this order. New ones go to the end.
@@ -302,6 +303,36 @@ criteria! {
         meaning: "an application prints neither its token nor its secret id",
         requires: &[APPLICATIONS],
         applies: Applies::IfExpected,
+    }
+    ErrorsExplained {
+        id: "errors-explained",
+        title: "No request fails without a cause",
+        meaning: "every failed request is explained by a fault, or the scenario declares that it may fail",
+    }
+    ClusterStable {
+        id: "cluster-stable",
+        title: "No election or lost node without a cause",
+        meaning: "every election and every node that goes down is explained by a fault, or the scenario \
+                  declares it",
+    }
+}
+
+impl InvariantId {
+    /// The checks for which a run has to collect evidence besides its requests. If a run has planned one and
+    /// lacks the evidence, the check is inconclusive.
+    pub fn planned_for(scenario: &Scenario, backend: BackendKind) -> impl Iterator<Item = Self> {
+        use InvariantId::*;
+        let has_audit_file = scenario.blueprint.audit_files().next().is_some();
+        let has_its_source = move |id: &Self| match id {
+            ServerSound | NoPlaintext => backend.owns_nodes(),
+            AuditComplete => backend.owns_nodes() && has_audit_file,
+            // A rehearsal compares the copy with its snapshot instead.
+            ReplicasEqual => scenario.storage().is_raft() && scenario.deployment.rehearsal.is_none(),
+            TokenExpiry | StormOver | SettingsKept | RetiredRefused => true,
+            _ => false,
+        };
+        let is_exercised = move |id: &Self| id.criterion().is_exercised(scenario, backend);
+        Self::ALL.into_iter().filter(has_its_source).filter(is_exercised)
     }
 }
 

@@ -56,8 +56,8 @@ criteria! {
     }
     Availability {
         id: "availability",
-        title: "Availability over this run",
-        meaning: "acknowledged / attempted over the whole run",
+        title: "Availability of the worst load in this run",
+        meaning: "percentage of requests that succeeded after the warm-up, for the load with the lowest one",
         units: &[Unit::Percent],
         applies: Applies::When(|scenario, _| !scenario.load.is_empty()),
         depends_on_host_speed: true,
@@ -334,6 +334,13 @@ criteria! {
         units: &Unit::TIMES,
         requires: &[DATABASE_LOAD, SHORT_LEASE_TTL],
         invalidated_by_restore: true,
+        depends_on_host_speed: true,
+    }
+    Elections {
+        id: "elections",
+        title: "Leader elections",
+        meaning: "how often a node became the leader after the warm-up, whatever the cause",
+        units: &[Unit::Count],
         depends_on_host_speed: true,
     }
 }

@@ -42,6 +42,11 @@ pub enum ForeignContent {
         ttl_s: u64,
         allowed_s: u64,
     },
+    /// A renewal gave a token less time than an earlier renewal had left it.
+    ShortenedTtl {
+        ttl_s: u64,
+        left_s: u64,
+    },
     /// The leader does not know the token that a login has just returned.
     UnknownToken,
     /// The leader has stored more policies or a longer TTL for a token than its login said.

@@ -24,6 +24,10 @@ pub enum Event {
     Phase {
         phase: Phase,
     },
+    /// The ids of the checks for which this run is going to collect evidence.
+    ChecksPlanned {
+        checks: Vec<String>,
+    },
     /// A step of starting or setting up the cluster is done.
     SetUp {
         step: String,

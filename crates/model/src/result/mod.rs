@@ -9,14 +9,15 @@ pub(crate) mod error_budget;
 pub(crate) mod growth;
 pub(crate) mod incident;
 pub(crate) mod night;
+pub(crate) mod run_account;
 pub(crate) mod sites;
 pub(crate) mod upgrade_steps;
 pub(crate) mod violation_code;
 mod violation_outcome;
 
 use crate::{
-    AlertRow, ClientFailures, DelayMs, Excuse, FaultKind, Impairment, NodeId, Provenance, Rehearsal, Servers,
-    SiteResults, Target, UsedExcuse, Verdict,
+    AlertRow, ClientFailures, DelayMs, Excuse, FaultKind, Impairment, NodeId, Provenance, Rehearsal,
+    RunAccount, Servers, SiteResults, Target, UsedExcuse, Verdict,
 };
 use serde::{Deserialize, Serialize};
 
@@ -55,6 +56,9 @@ pub struct RunResult {
     pub outages: Vec<Outage>,
     #[serde(default, skip_serializing_if = "ClientFailures::is_empty")]
     pub client_failures: ClientFailures,
+    /// Empty in results from before the account.
+    #[serde(default, skip_serializing_if = "RunAccount::is_empty")]
+    pub account: RunAccount,
     /// Empty unless a fault cut nodes off from the majority.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stale_reads: Vec<StaleReads>,
@@ -175,7 +179,7 @@ pub struct InvariantMetrics {
     /// For `lease-expiry`: the longest time that a database user was seen after the end of its lease.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub overstay_ms: Option<f64>,
-    /// Whether the run shows that the invariant is about something that no application does.
+    /// Whether the invariant is about something that did not happen in this run. The note says why.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub does_not_apply: bool,
     /// For `app-recovers`.

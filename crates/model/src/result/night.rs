@@ -54,6 +54,11 @@ pub struct NightMeasures {
     /// The events that are charged, with their costs and rates, and why the figure is an upper bound.
     pub availability_note: String,
     pub failures_per_month: f64,
+    /// The leader elections in all runs, and how many of them no fault explains.
+    pub elections: u64,
+    pub unexplained_elections: u64,
+    /// How often a node went down in all runs although no fault affected it.
+    pub unexplained_nodes_down: u64,
     /// The longest outage of any load.
     pub failover_s: Option<f64>,
     /// The longest outage of any run of the night that passed with a limit on it.

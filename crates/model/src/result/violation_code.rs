@@ -199,7 +199,7 @@ violation_codes! {
     InvariantId::TransitDecrypts.name() => {
         /// A node does not know an acknowledged version of the key.
         KeyVersionLost = "key-version-lost",
-        /// The leader encrypted with an older version of the key than before.
+        /// The leader encrypted with an older version of the key than before, or a standby kept an old one.
         OldKeyVersionUsed = "old-key-version-used",
         /// A ciphertext was decrypted to another plaintext.
         WrongPlaintext = "wrong-plaintext",
@@ -381,7 +381,7 @@ violation_codes! {
         DeniedRequestServed = "denied-request-served",
         /// A login or a renewal returned a root token, or other policies than those of its role.
         LoginWrongPolicies = "login-wrong-policies",
-        /// A login or a renewal returned a token without a TTL, or with a longer one than that of its role.
+        /// A token has no TTL or a longer one than its role, or a renewal has shortened its life.
         LoginWrongTtl = "login-wrong-ttl",
         /// The leader does not know the token of a login, or gives it more rights than the login said.
         LoginWrongToken = "login-wrong-token",
@@ -393,6 +393,16 @@ violation_codes! {
         DeletionIgnored = "deletion-ignored",
         /// A standby returned a version long after it was deleted or destroyed.
         DeletedVersionRead = "deleted-version-read",
+    }
+    InvariantId::ErrorsExplained.name() => {
+        /// Requests failed, no fault explains it, and the scenario does not declare it.
+        UnexplainedErrors = "unexplained-errors",
+    }
+    InvariantId::ClusterStable.name() => {
+        /// A leader was elected, although no fault affected the leader or the majority.
+        UnexplainedElection = "unexplained-election",
+        /// A node was unreachable or sealed, although no fault affected it.
+        UnexplainedNodeDown = "unexplained-node-down",
     }
     ACTIONS_ROW => {
         /// An action got another status than the scenario expects.
@@ -480,6 +490,7 @@ mod tests {
         expired-certificate-accepted valid-certificate-refused other-node-not-serving setting-lost
         setting-not-removed setting-not-kept setting-not-replicated action-wrong-status action-failed
         expectation-not-met expectation-no-longer-met
+        unexplained-errors unexplained-election unexplained-node-down
         replicas-differ replica-malformed replica-keeps-damage damage-unnoticed damaged-snapshot-accepted
         wrong-data-served damaged-secret-unreadable damage-in-backup damage-replicated repair-failed
         damaged-after-repair destroyed-version-stored served-write-lost lease-too-long

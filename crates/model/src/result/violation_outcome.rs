@@ -47,6 +47,9 @@ impl ViolationCode {
                 | StaticPasswordRejected
                 | StaticPasswordNotRotated
                 | RepairFailed
+                | UnexplainedErrors
+                | UnexplainedElection
+                | UnexplainedNodeDown
                 | ActionWrongStatus
                 | ActionFailed
                 | ExpectationNotMet

@@ -38,6 +38,9 @@ pub struct Deployment {
     /// The `timeout` of the requests in the timeline that have one, by their index among the actions.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub action_timeouts: Vec<(usize, Span)>,
+    /// The `disrupts` of the actions that have it, by their index among the actions.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub action_disruptions: Vec<(usize, Span)>,
     /// Audit logs whose requests are sent beside the scenario's load.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<TrafficSource>,
@@ -120,6 +123,11 @@ pub struct TwinSettings {
 impl Deployment {
     pub fn action_timeout(&self, action: usize) -> Option<Span> {
         self.action_timeouts.iter().find(|(index, _)| *index == action).map(|(_, timeout)| *timeout)
+    }
+
+    /// For how long after this action requests may fail and the leader may change.
+    pub fn action_disruption(&self, action: usize) -> Option<Span> {
+        self.action_disruptions.iter().find(|(index, _)| *index == action).map(|(_, time)| *time)
     }
 
     pub fn is_empty(&self) -> bool {

@@ -432,5 +432,8 @@ pub struct AbortWhen {
     pub outage: Span,
 }
 
+/// Clients have recovered from a fault when no request has failed for this long.
+pub const RECOVERED_AFTER: Span = Span::from_secs(2);
+
 /// How many reads and how many writes must succeed before the first fault and after the last one.
 pub const SUCCESSES_MIN: usize = 20;

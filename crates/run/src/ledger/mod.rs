@@ -51,6 +51,8 @@ pub struct Ledger {
 struct LedgerState {
     /// By the token or the id of the lease.
     numbers: HashMap<String, u32>,
+    /// The lengths of the keys of `numbers`, so that a search need not try every key.
+    secret_lengths: BTreeSet<usize>,
     credentials: Vec<Held>,
     /// For each source, the last credential that the running process got.
     newest: BTreeMap<String, u32>,
@@ -184,7 +186,10 @@ impl Ledger {
     pub fn has_token_in(&self, text: &str) -> bool {
         let state = self.state();
         let is_token = |number: u32| state.credentials[number as usize].issued.kind == HeldKind::Token;
-        state.numbers.iter().any(|(secret, number)| text.contains(secret) && is_token(*number))
+        let mut parts = state.secret_lengths.iter().flat_map(|length| {
+            (0..=text.len().saturating_sub(*length)).filter_map(move |start| text.get(start..start + length))
+        });
+        parts.any(|part| state.numbers.get(part).is_some_and(|number| is_token(*number)))
             || state.unused.as_ref().is_some_and(|(token, _)| text.contains(token))
     }
 
@@ -310,6 +315,7 @@ impl Ledger {
         let number = state.credentials.len() as u32;
         issued.number = number;
         state.numbers.insert(secret.to_owned(), number);
+        state.secret_lengths.insert(secret.len());
         if issued.kind == HeldKind::Token {
             state.newest.remove(IssuedCredential::GIVEN);
         }

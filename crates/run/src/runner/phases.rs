@@ -25,7 +25,8 @@ use vaultquake_cluster::machine::{self, FileLock, random_run_id};
 use vaultquake_load::history_writer;
 use vaultquake_model::record::{HistoryWriter, Journal, RunFolder};
 use vaultquake_model::{
-    ActionKind, AttachSource, Event, NodeInfo, ObjectiveId, Phase, PlaintextSearch, Route, RunInfo, Scenario,
+    ActionKind, AttachSource, Event, InvariantId, NodeInfo, ObjectiveId, Phase, PlaintextSearch, Route,
+    RunInfo, Scenario,
 };
 
 /// How a run ended. Its results are judged from the folder.
@@ -188,6 +189,8 @@ async fn run_on_testbed(run: &Run<'_>, run_id: String) -> Result<(), RunError> {
     let mut info = describe(request, run_id, started_at, testbed);
     info.overrides.extend(remarks);
     folder.write_whole("run.json", &serde_json::to_vec_pretty(&info).expect("model types serialise"))?;
+    let checks = InvariantId::planned_for(scenario, info.backend_kind()).map(|id| id.name().to_owned());
+    journal.write(Event::ChecksPlanned { checks: checks.collect() });
     scenario.blueprint_file.as_deref().map_or(Ok(()), |file| folder.keep_blueprint(file))?;
 
     fill::save_store(run).await?;

@@ -9,7 +9,7 @@ use crate::observe;
 use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_load::LoadEngine;
-use vaultquake_model::{ObjectiveId, SUCCESSES_MIN, Scenario};
+use vaultquake_model::{ObjectiveId, RECOVERED_AFTER, SUCCESSES_MIN, Scenario};
 
 /// The shorter limit after an interruption, because a person is waiting.
 const RECOVERY_AFTER_STOP: Duration = Duration::from_secs(10);
@@ -42,8 +42,8 @@ pub(super) async fn record_redundancy(scenario: &Scenario, faults: &FaultContext
 }
 
 /// Continues the load after the last fault, so that there are requests to judge: for as long as the scenario
-/// says, and longer if the recovered cluster does not yet serve requests. The limit is the time for the
-/// recovery.
+/// says, and longer if the recovered cluster does not yet serve requests, or some still fail. The limit is
+/// the time for the recovery.
 pub(super) async fn hold(
     scenario: &Scenario,
     faults: &FaultContext,
@@ -55,10 +55,14 @@ pub(super) async fn hold(
     let began = Instant::now();
     stop.race(wait_under_load(scenario.recovery.hold.0, scenario, engine, recorded)).await;
     let disturbs = scenario.timeline.iter().any(|step| !step.fault.is_non_disruptive());
+    // Requests go on failing at a node that stays down.
+    let must_stop_failing =
+        !scenario.timeline.iter().any(|step| step.fault.may_stay_down() && step.heal_after.is_none());
+    let is_failing = || must_stop_failing && engine.since_last_failure() < RECOVERED_AFTER.0;
     while disturbs
         && !faults.needs_person()
         && !stop.is_asked()
-        && !has_enough_successes(scenario, engine)
+        && (is_failing() || !has_enough_successes(scenario, engine))
         && began.elapsed() < scenario.recovery.within.0
     {
         tokio::time::sleep(Duration::from_millis(100)).await;

@@ -15,7 +15,7 @@ use serde_json::json;
 use vaultquake_model::error::Result;
 use vaultquake_model::{
     Action, ActionKind, Assertion, Blueprint, NodeHost, Objective, RatePlan, Recovery, Scenario, SealKind,
-    Sites, Span, bail,
+    Sites, bail,
 };
 
 /// The text of a file that describes this scenario. `blueprint_beside` is the path of the blueprint's file
@@ -53,8 +53,13 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     file.merge(map! { "keys" => keys, "lease_ttl" => lease_ttl, "warm_up" => warm_up, "steady" => steady });
     file.merge(map! { "unseal_takes" => scenario.deployment.unseal_takes });
     file.merge(map! { "lease_max_ttl" => scenario.deployment.client_path.lease_max_ttl });
-    let actions =
-        (0..).zip(actions).map(|(index, entry)| action(entry, scenario.deployment.action_timeout(index)));
+    let actions = (0..).zip(actions).map(|(index, entry)| {
+        let deployment = &scenario.deployment;
+        let mut line = action(entry);
+        line.merge(map! { "timeout" => deployment.action_timeout(index) });
+        line.merge(map! { "disrupts" => deployment.action_disruption(index) });
+        line
+    });
     file.set("timeline", Node::List(timeline.iter().map(step).chain(actions).collect()));
     let Recovery { within, hold, restore_into } = scenario.recovery;
     file.set(
@@ -183,7 +188,7 @@ pub(crate) fn load(scenario: &Scenario, index: usize) -> Result<Node> {
     Ok(line)
 }
 
-fn action(Action { at, deed, node, actor, status, within }: &Action, timeout: Option<Span>) -> Node {
+fn action(Action { at, deed, node, actor, status, within }: &Action) -> Node {
     let mut line = map! { "at" => at };
     line.merge(match deed {
         ActionKind::Read { path } => map! { "read" => path },
@@ -197,7 +202,6 @@ fn action(Action { at, deed, node, actor, status, within }: &Action, timeout: Op
         ActionKind::Run(program) => map! { "run" => program.command },
     });
     line.merge(map! { "node" => node, "as" => actor, "status" => status, "within" => within });
-    line.merge(map! { "timeout" => timeout });
     line
 }
 

@@ -81,6 +81,10 @@ pub(crate) struct RawAction {
     /// 10s. For `write`, `read`, `list` and `delete`: how long the response may take, 10s by default.
     #[schemars(with = "Option<DurationText>")]
     pub timeout: Option<Text>,
+    /// Declares that the action disturbs the cluster on purpose. From its start until this long after its end, requests may
+    /// fail, the leader may change and nodes may go down. Without it, these fail the run.
+    #[schemars(with = "Option<DurationText>")]
+    pub disrupts: Option<Text>,
     /// Takes a snapshot of the cluster and gives it this name.
     #[schemars(with = "Option<NameText>")]
     pub snapshot: Option<Text>,

@@ -39,16 +39,25 @@ pub(crate) fn check(
 
 /// The `timeout` of each request that has one, by its index among the sorted actions.
 pub(crate) fn timeouts(checker: &mut ErrorCollector, raw: &[Spanned<RawAction>]) -> Vec<(usize, Span)> {
-    let mut sorted: Vec<_> = raw.iter().map(|line| &line.value).collect();
-    sorted.sort_by_key(|action| action.at.value.parse::<Span>().ok());
-    let timeouts = sorted.into_iter().enumerate().filter_map(|(index, action)| {
-        if action.run.is_some() {
-            return None;
-        }
-        let text = action.timeout.as_ref()?;
-        Some((index, checker.positive_span(text, "every request takes some time")?))
+    let of_requests = in_order(raw).filter(|(_, action)| action.run.is_none());
+    let timeouts = of_requests.filter_map(|(index, action)| {
+        Some((index, checker.positive_span(action.timeout.as_ref()?, "every request takes some time")?))
     });
     timeouts.collect()
+}
+
+/// The `disrupts` of each action that has it, by its index among the sorted actions.
+pub(crate) fn disruptions(checker: &mut ErrorCollector, raw: &[Spanned<RawAction>]) -> Vec<(usize, Span)> {
+    let times = in_order(raw).filter_map(|(index, action)| {
+        Some((index, checker.positive_span(action.disrupts.as_ref()?, "a disruption takes some time")?))
+    });
+    times.collect()
+}
+
+fn in_order(raw: &[Spanned<RawAction>]) -> impl Iterator<Item = (usize, &RawAction)> {
+    let mut sorted: Vec<_> = raw.iter().map(|line| &line.value).collect();
+    sorted.sort_by_key(|action| action.at.value.parse::<Span>().ok());
+    sorted.into_iter().enumerate()
 }
 
 fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option<u8>) -> Option<Action> {

@@ -8,7 +8,7 @@
 //! finish the current delay.
 //!
 //! A role can also be late only because other requests kept the database busy, or because the machine was
-//! busy. Such a role is undecided: neither late nor in time. The check tolerates a few that go soon.
+//! busy. Its violation says so, and the policy decides whether an exemption covers it.
 
 use super::database_roles::Watch;
 use crate::facts::{Clocks, Contamination, ControlWindow, DEFAULT_CONTAMINATION_MS, Facts, Spans};

@@ -22,7 +22,7 @@ mod lease_bounds;
 #[cfg(test)]
 mod tests;
 
-use super::{Checked, line, sentences, violation, when};
+use super::{Checked, line, sentences, violation, when, when_too_few};
 use crate::facts::{Facts, seconds};
 use conflicts::Conflicts;
 use database_roles::{Track, Watch};
@@ -31,8 +31,8 @@ use lease_bounds::{EndReason, Lease, leases};
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use vaultquake_model::{
-    ApplicationEvent, Entry, Event, FaultKind, Operation, Outcome, Span, Violation, ViolationCode as Code,
-    Workload,
+    ApplicationEvent, Entry, Event, FaultKind, InvariantId, Operation, Outcome, Span, Violation,
+    ViolationCode as Code, Workload,
 };
 
 /// The server partly counts in whole seconds, and times are measured at both ends.
@@ -123,7 +123,7 @@ pub fn check(facts: &Facts) -> Checked {
     check_and_tally(facts).0
 }
 
-/// The evidence for the excuse `few-stragglers`, if the check has tolerated users that were late.
+/// The evidence for the excuse `few-stragglers`, if only a few users were late, and not by much.
 pub(crate) fn tolerated_stragglers(facts: &Facts) -> Option<String> {
     let (_, tally) = check_and_tally(facts);
     if tally.undecided == 0 || !tally.has_only_few_stragglers() {
@@ -159,13 +159,6 @@ fn check_and_tally(facts: &Facts) -> (Checked, LeaseTally) {
 
     let ended = tally.ended();
     let mut missing = Vec::new();
-    if !tally.has_only_few_stragglers() {
-        let late = tally.undecided;
-        missing.push(format!(
-            "{late} database users were removed late, but a busy machine or slow database requests can \
-             explain the delay"
-        ));
-    }
     if tally.awaiting_retry > 0 {
         missing.push(format!(
             "the run ended before the server had to repeat the revocation of {} database users; a \
@@ -180,14 +173,22 @@ fn check_and_tally(facts: &Facts) -> (Checked, LeaseTally) {
              a `recovery.hold` as long as the offset decides it"
         ));
     }
+    let logins = || {
+        facts.events().filter_map(|(_, event)| match event {
+            Event::CredentialsTried { worked, .. } => Some(worked),
+            _ => None,
+        })
+    };
+    if logins().next().is_some() && logins().all(Option::is_none) {
+        missing.push("no password could be tried on the database".to_owned());
+    }
     if !watch.was_reached {
         missing.push("the database was never reached".to_owned());
     } else if watch.left.is_none() {
         missing.push("the database users that remained at the end could not be listed".to_owned());
     }
-    if ended < LEASES_MIN {
-        missing.push(format!("only {ended} leases were observed until they ended; {LEASES_MIN} are needed"));
-    }
+    let few = format!("only {ended} leases were observed until they ended; {LEASES_MIN} are needed");
+    missing.push(when_too_few(facts, InvariantId::LeaseExpiry.name(), ended < LEASES_MIN, few));
     let checked = Checked::new(ended as u64, missing, violations).noted([
         documented(facts),
         note(facts, &operations, &leases, &tally),
@@ -311,11 +312,13 @@ fn check_lease(
             .is_some_and(|retry_ms| alive_ms <= grace.until_ms(retry_ms));
     if is_late && alive_ms <= grace.until_ms(delayed_ms) {
         tally.by_clock.add_late(track, alive_ms - end_ms);
-    } else if is_late && !has_conflicted && alive_ms <= grace.until_uncertain_ms(delayed_ms, alive_ms) {
-        tally.undecided += 1;
-        let soon_ms = grace.until_ms(delayed_ms) + STRAGGLER_MS;
-        tally.stragglers += usize::from(track.gone.as_ref().is_some_and(|gone| gone.t_ms <= soon_ms));
     } else if is_late {
+        let is_only_late = !has_conflicted && alive_ms <= grace.until_uncertain_ms(delayed_ms, alive_ms);
+        if is_only_late {
+            tally.undecided += 1;
+            let soon_ms = grace.until_ms(delayed_ms) + STRAGGLER_MS;
+            tally.stragglers += usize::from(track.gone.as_ref().is_some_and(|gone| gone.t_ms <= soon_ms));
+        }
         let over_ms = alive_ms - end_ms;
         tally.awaiting_retry += usize::from(has_conflicted && track.gone.is_none());
         let cause = if has_conflicted { ", because its revocation conflicted in PostgreSQL" } else { "" };
@@ -324,11 +327,10 @@ fn check_lease(
             lease.subject,
             lease.end_word()
         );
-        violations.push(violation(
-            Code::DatabaseUserOutlivedLease,
-            summary,
-            lease.evidence(watch.line_of_end(track)),
-        ));
+        let mut late =
+            violation(Code::DatabaseUserOutlivedLease, summary, lease.evidence(watch.line_of_end(track)));
+        late.details.is_only_late = is_only_late;
+        violations.push(late);
     }
     if track.gone.is_none() {
         tally.unfinished += 1;

@@ -15,6 +15,12 @@ struct Fate {
     gone: Option<f64>,
 }
 
+/// The row after the policy has applied its exemptions.
+fn judged_row(run: &SavedRun) -> vaultquake_model::InvariantRow {
+    let mut rows = crate::verdict::judge(run).invariants.into_iter();
+    rows.find(|row| row.id == InvariantId::LeaseExpiry.name()).expect("the run has leases")
+}
+
 fn user(number: u64) -> String {
     format!("v-app-1a2b3c-{number}")
 }
@@ -80,8 +86,7 @@ fn quiet() -> RunBuilder {
 }
 
 fn found(run: &SavedRun) -> (Verdict, Checked) {
-    let found = check(&Facts::of(run));
-    (if found.violations.is_empty() { found.coverage } else { Verdict::Fail }, found)
+    crate::invariants::testing::verdict(check, run)
 }
 
 /// The only violation of a run.
@@ -163,7 +168,7 @@ fn late_by_what_a_request_took_at_that_moment_is_undecided() {
         run(&fates, vec![slow], quiet())
     };
     // One request is under way when the lease ends. The other ended long before.
-    assert_eq!(found(&with(8_400.0)).0, Verdict::Inconclusive);
+    assert_eq!(judged_row(&with(8_400.0)).verdict, Verdict::Inconclusive);
     assert!(only(&with(7_000.0)).contains("after its time"));
 }
 
@@ -179,8 +184,11 @@ fn a_slow_request_excuses_only_a_rare_and_short_delay() {
         fates[15].gone = Some(12_100.0);
         let mut renewal = op(Workload::DatabaseRenew, &subject(15), 7_000.0, Some(5));
         renewal.done_us = renewal.sent_us + (took_ms * 1e3) as u64;
-        let (seen, checked) = found(&run(&fates, vec![renewal], quiet()));
-        assert!(seen == verdict && (seen != Pass || checked.note.contains("1 were overdue")), "{checked:#?}");
+        let row = judged_row(&run(&fates, vec![renewal], quiet()));
+        assert!(
+            row.verdict == verdict && (verdict != Pass || row.note.contains("1 were overdue")),
+            "{row:#?}"
+        );
     }
 }
 
@@ -373,17 +381,13 @@ fn late_on_a_machine_that_was_too_busy_is_undecided_and_much_later_is_late() {
                 }
             }
         }
-        found(&built)
+        judged_row(&built)
     };
-    assert_eq!(with(11_000.0, false).0, Verdict::Fail);
-    let (verdict, report) = with(11_000.0, true);
-    assert_eq!(verdict, Verdict::Inconclusive, "{report:#?}");
-    assert!(
-        report.note.contains("1 database users were removed late, but a busy machine"),
-        "{}",
-        report.note
-    );
-    assert_eq!(with(21_000.0, true).0, Verdict::Fail);
+    assert_eq!(with(11_000.0, false).verdict, Verdict::Fail);
+    let row = with(11_000.0, true);
+    assert_eq!((row.verdict, row.gating), (Verdict::Inconclusive, true), "{row:#?}");
+    assert_eq!(row.violations[0].details.excused_by, Some(vaultquake_model::Excuse::BusyMachine));
+    assert_eq!(with(21_000.0, true).verdict, Verdict::Fail);
 }
 
 #[test]
@@ -401,7 +405,10 @@ fn one_straggler_in_twenty_passes_with_a_listed_excuse() {
             }
         }
         let excuses = crate::verdict::judge(&built).excuses;
-        (found(&built).0, excuses.iter().any(|used| used.excuse == vaultquake_model::Excuse::FewStragglers))
+        (
+            judged_row(&built).verdict,
+            excuses.iter().any(|used| used.excuse == vaultquake_model::Excuse::FewStragglers),
+        )
     };
     assert_eq!(
         [0, 1, 2].map(judged),

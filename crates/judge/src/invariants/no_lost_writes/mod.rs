@@ -22,7 +22,9 @@ use crate::facts::{Facts, KeyOp, ReusedVersions, RoleTrack};
 use crate::history::{First, KeyHistory, value_of};
 use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{Entry, Event, Outcome, Verdict, Violation, ViolationCode as Code, Workload};
+use vaultquake_model::{
+    Entry, Event, InvariantId, Outcome, Verdict, Violation, ViolationCode as Code, Workload,
+};
 
 /// KV v2 keeps this many versions of a key by default, and no blueprint changes that.
 pub(super) const RETAINED_VERSIONS: u64 = 10;
@@ -371,14 +373,18 @@ fn coverage(facts: &Facts, tally: &WriteTally) -> (Verdict, String) {
             _ => None,
         })
         .collect();
-    let done = facts.events().any(|(_, event)| matches!(event, Event::ReadBackDone { .. }));
+    let has = |is_it: fn(&Event) -> bool| facts.events().any(|(_, event)| is_it(event));
+    let done = has(|event| matches!(event, Event::ReadBackDone { .. }))
+        && (emptied == 0 || has(|event| matches!(event, Event::ReadBack { .. })));
     let clear = unclear == 0 && disputed == 0 && unexplained == 0;
     // A lost version shows when its number is used again. A lost value that was replaced leaves no trace,
     // unless a read saw it missing.
     let is_blind = replaced > 0 && exposed == 0 && last_fault_ms(facts).is_some();
     let has_reads = facts.parts.iter().any(|part| part.op.reads_a_secret());
-    let complete =
-        (has_reads || !is_blind) && done && failed.is_empty() && unread == 0 && clear && checked > 0;
+    // `linearizable` judges the secrets from which the load deletes.
+    let has_cases =
+        checked > 0 || emptied > 0 && !facts.run.info.scenario.expects(InvariantId::NoLostWrites.name());
+    let complete = (has_reads || !is_blind) && done && failed.is_empty() && unread == 0 && clear && has_cases;
     let note = sentences([
         when(acks == 0, "no write was acknowledged"),
         when(!done, "the read-back after recovery is missing or was not finished"),

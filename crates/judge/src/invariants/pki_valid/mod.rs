@@ -8,14 +8,14 @@
 //! A certificate is judged by the clock of the leader that issued it. The note says what that means for
 //! clients.
 
-use super::{Checked, line, sentences, through, violation, when};
+use super::{Checked, line, sentences, through, violation, when, when_too_few};
 use crate::facts::Facts;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
-    Certificate, Engine, Event, NodeId, Operation, Outcome, Pki, RevocationList, Violation,
+    Certificate, Engine, Event, InvariantId, NodeId, Operation, Outcome, Pki, RevocationList, Violation,
     ViolationCode as Code, Workload,
 };
 
@@ -121,13 +121,15 @@ pub fn check(facts: &Facts) -> Checked {
         .collect();
     let revoked = revocations.acknowledged.len();
     let uncertainties = [
-        when(
+        when_too_few(
+            facts,
+            InvariantId::PkiValid.name(),
             checked < CERTIFICATES_MIN,
             format!("only {checked} certificates were acknowledged; {CERTIFICATES_MIN} are needed"),
         ),
         when(unseen > 0, format!("{unseen} acknowledged certificates are not in the journal")),
         when(!silent.is_empty(), format!("no list of revoked certificates from {}", silent.join(", "))),
-        when(revoked == 0, "no revocation was acknowledged"),
+        when_too_few(facts, InvariantId::PkiValid.name(), revoked == 0, "no revocation was acknowledged"),
     ];
     Checked::new(checked, uncertainties, violations).noted([
         format!("{checked} certificates, {revoked} revocations on {} nodes", found.lists.len()),

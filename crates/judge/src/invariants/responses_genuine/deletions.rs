@@ -7,13 +7,10 @@
 
 use super::absence::{data_replaced_ms, keeps_role, track_of};
 use super::flaw::Flaw;
-use crate::facts::{ELECTION_MS, Facts, KeyOp, RoleTrack};
+use crate::facts::{DEFAULT_LIMIT_MS, ELECTION_MS, Facts, KeyOp, RoleTrack};
 use crate::history::KeyHistory;
 use std::collections::BTreeMap;
 use vaultquake_model::{NodeId, Outcome, Workload};
-
-/// A standby whose Raft log advances, and that no fault disturbs, has every change after this time.
-const CAUGHT_UP_MS: f64 = 5_000.0;
 
 #[derive(Default)]
 struct Version<'f> {
@@ -101,7 +98,7 @@ fn versions<'f>(facts: &'f Facts, secret: &KeyHistory) -> BTreeMap<u64, Version<
 
 /// Whether the node that got the `later` request must have had the `change`. A service may use any node.
 fn has_caught_up(facts: &Facts, change: &KeyOp, later: &KeyOp) -> bool {
-    let from_ms = later.earliest_sent_us() as f64 / 1e3 - CAUGHT_UP_MS;
+    let from_ms = later.earliest_sent_us() as f64 / 1e3 - DEFAULT_LIMIT_MS;
     let is_up_to_date = |track: &RoleTrack| {
         track.begun_within(from_ms, later.done_ms()).next().is_none()
             && !may_lack(facts, &track.node, change, later)

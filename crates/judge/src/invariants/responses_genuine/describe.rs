@@ -76,6 +76,9 @@ pub fn foreign_response(facts: &Facts, entry: &Entry, response: &ForeignResponse
             Code::LoginWrongTtl,
             format!("a token with a TTL of {ttl_s} s, but its role allows {allowed_s} s"),
         ),
+        ShortenedTtl { ttl_s, left_s } => {
+            (Code::LoginWrongTtl, format!("a TTL of {ttl_s} s for a token that had {left_s} s left"))
+        }
         UnknownToken => (Code::LoginWrongToken, "a token that the leader does not know".to_owned()),
         UnderstatedToken => (
             Code::LoginWrongToken,

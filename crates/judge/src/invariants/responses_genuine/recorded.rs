@@ -27,7 +27,7 @@ pub fn judge(facts: &Facts) -> Recorded {
     let is_wrong = |response: &ForeignResponse, t_ms: f64| match response.content {
         ForeignContent::Policies { .. } | ForeignContent::LongerTtl { .. } => t_ms < logins_changed_ms,
         // A clock that jumps makes tokens expire, and a leader that is cut off lacks the new ones.
-        ForeignContent::UnknownToken => {
+        ForeignContent::UnknownToken | ForeignContent::ShortenedTtl { .. } => {
             t_ms < logins_changed_ms.min(replaced_ms)
                 && !facts.faults.iter().any(|fault| fault.is_felt_in(t_ms - ELECTION_MS, t_ms))
         }

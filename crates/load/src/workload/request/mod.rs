@@ -172,7 +172,16 @@ impl RequestWork {
                 let is_of_key = keys.path_beside("metadata", key, "").trim_end_matches('/') == folder;
                 if is_of_key { foreign_name(keys, response, key, |_| None) } else { None }
             }
-            Content::Renewal => Login::of(response)?.mismatch(keys.grant(key), keys.operator_token()),
+            Content::Renewal(expiries) => {
+                let renewed = Login::of(response)?;
+                renewed.mismatch(keys.grant(key), keys.operator_token()).or_else(|| {
+                    expiries.mismatch(
+                        keys.digest(&renewed.token),
+                        renewed.grant.ttl_s(),
+                        std::time::Instant::now(),
+                    )
+                })
+            }
             Content::LoginTo(grant) => Login::of(response)?.mismatch(Some(grant), keys.operator_token()),
             Content::Login(first) => first.mismatch(
                 keys,
