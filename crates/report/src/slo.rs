@@ -224,6 +224,9 @@ fn excuses(slo: &SloReport, format: Format) -> Option<Block> {
 fn measured(row: &PromiseRow) -> String {
     match row.measured {
         None => "–".into(),
+        Some(value) if row.unit == "%" && row.id == ObjectiveId::Availability.name() => {
+            format!("{} down a month", slo_measures::lost_in_a_month(value))
+        }
         Some(value) if row.unit == "%" => number_format::percent(value),
         value => crate::result_rows::measured(value, &row.unit, None),
     }

@@ -2,7 +2,7 @@
 
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::{Block, Format, group, with_code};
-use crate::number_format::{counted, duration, latency, percent};
+use crate::number_format::{counted, duration, latency};
 use std::collections::BTreeSet;
 use vaultquake_model::{ErrorBudget, FindingKind, NightFinding, NightMeasures, ObjectiveId, SloReport};
 
@@ -28,11 +28,11 @@ pub(crate) fn summary(slo: &SloReport) -> Option<Block> {
         sentences.extend(missed_failovers(&slo.findings));
     }
     if let Some(availability) = measures.availability_percent {
-        let at_most = if measures.is_availability_upper_bound { "at most " } else { "" };
-        let availability = percent(availability);
-        sentences
-            .push(format!("At the assumed rates of faults, a month is {at_most}{availability} available."));
+        let at_least = if measures.is_availability_upper_bound { "at least " } else { "" };
+        let lost = lost_in_a_month(availability);
+        sentences.push(format!("At the assumed rates of faults, a month loses {at_least}{lost} of service."));
     }
+    sentences.extend(elections(measures));
     if let Some((p50, p99)) = measures.read_p50_us.zip(measures.read_p99_us) {
         sentences.push(format!(
             "On this machine, a read took {} (p50) and {} (p99).",
@@ -41,6 +41,25 @@ pub(crate) fn summary(slo: &SloReport) -> Option<Block> {
         ));
     }
     if sentences.is_empty() { None } else { Some(Lead.text(sentences.join(" "))) }
+}
+
+/// The time without service in a month with this availability.
+pub(crate) fn lost_in_a_month(availability_percent: f64) -> String {
+    duration(ErrorBudget { target_percent: availability_percent }.month_s() * 1e3)
+}
+
+fn elections(measures: &NightMeasures) -> Option<String> {
+    let all = counted(measures.elections, "leader election");
+    let mut text = match measures.unexplained_elections {
+        _ if measures.elections == 0 => String::new(),
+        0 => format!("The runs had {all}, and none without an explanation."),
+        unexplained => format!("The runs had {all}, {unexplained} of them without an explanation."),
+    };
+    if measures.unexplained_nodes_down > 0 {
+        let times = counted(measures.unexplained_nodes_down, "time");
+        text += &format!(" A node went down {times} without an explanation.");
+    }
+    if text.is_empty() { None } else { Some(text.trim_start().to_owned()) }
 }
 
 /// The figure leaves out other scenarios that failed. Once their findings are known, no other line above the

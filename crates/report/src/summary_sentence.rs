@@ -3,9 +3,9 @@
 use crate::notable::length_ms;
 use crate::{labels, network, number_format, violations};
 use vaultquake_model::{
-    Application, CONNECTION_LIMIT_ROW, FaultRow, InvariantId, InvariantRow, LastingFailure,
+    Application, CONNECTION_LIMIT_ROW, Excuse, FaultRow, InvariantId, InvariantRow, LastingFailure,
     OVERLOAD_BY_LOAD_ROW, OVERLOAD_BY_OTHERS_ROW, ObjectiveId, Outage, Phase, QUOTA_ROW, RunResult, Unit,
-    Verdict,
+    Verdict, Violation,
 };
 
 const NAMED_FAULTS_MAX: usize = 3;
@@ -44,6 +44,9 @@ pub fn sentence(result: &RunResult, nodes: Option<usize>) -> String {
     // These fail every run, so they are the most important news.
     findings.extend(failure(result, InvariantId::ServerSound));
     findings.extend(failure(result, InvariantId::ReplicasEqual));
+    findings.extend(failure(result, InvariantId::ResponsesGenuine));
+    findings.extend(failure(result, InvariantId::ClusterStable));
+    findings.extend(failure(result, InvariantId::ErrorsExplained));
     findings.extend(applications(result));
     findings.extend(excused_lapses(result));
     findings.extend(overload);
@@ -115,10 +118,11 @@ fn violated_beside_the_verdict(result: &RunResult) -> impl Iterator<Item = Strin
         |row| row.verdict == Verdict::Pass && row.violations.iter().any(|it| it.known.is_some()),
         "a known finding",
     );
-    let shown = named(
-        |row| row.verdict == Verdict::Pass && row.violations.iter().any(|it| it.known.is_none()),
-        "shown on purpose",
-    );
+    fn is_shown(violation: &Violation) -> bool {
+        violation.details.excused_by == Some(Excuse::ShownOnPurpose)
+    }
+    let shown =
+        named(|row| row.verdict == Verdict::Pass && row.violations.iter().any(is_shown), "shown on purpose");
     not_deciding.into_iter().chain(known).chain(shown)
 }
 

@@ -31,11 +31,12 @@ fn reservations(result: &RunResult) -> Vec<String> {
     let Some(rehearsal) = result.rehearsal.as_ref().filter(|rehearsal| rehearsal.go) else {
         return Vec::new();
     };
+    let applicable = || result.invariants.iter().filter(|row| !row.does_not_apply());
     let ids = |verdict: Verdict| {
-        let rows = result.invariants.iter().filter(|row| row.verdict == verdict);
+        let rows = applicable().filter(|row| row.verdict == verdict);
         rows.map(|row| row.id.as_str()).collect::<Vec<_>>().join(", ")
     };
-    let account: Account = result.invariants.iter().map(|row| row.verdict).collect();
+    let account: Account = applicable().map(|row| row.verdict).collect();
     let violated = if account.harmful > 0 { Some(format!("{} violated", ids(Verdict::Fail))) } else { None };
     let undecided = account
         .undecided_clause("invariant")

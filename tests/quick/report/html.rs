@@ -195,14 +195,14 @@ fn no_text_from_outside_becomes_markup() {
 #[test]
 fn a_budget_that_nothing_burned_is_not_kept_where_availability_was_missed() {
     let (mut result, picture) = fixtures::leader_kill();
-    assert!(report::html(&result, &picture).contains("keeps the promise"));
+    assert!(report::html(&result, &picture).contains("the target would be met"));
     if let Some(budget) = &mut result.budget {
         budget.burned_ms = 0.0;
         budget.burned_share_percent = 0.0;
         budget.projected_month_percent = 100.0;
     }
     let page = report::html(&result, &picture);
-    assert!(!page.contains("keeps the promise") && page.contains("still below the promise"));
+    assert!(!page.contains("the target would be met") && page.contains("still below the promise"));
 }
 
 #[test]

@@ -16,7 +16,13 @@ pub(super) fn measures(night: &Night) -> NightMeasures {
     let reads = benchmark().flat_map(|item| pool(ObjectiveId::ReadP50.name(), &valid_runs(item)));
     let reads: Vec<_> = reads.map(|sample| sample.measured).filter(|reads| reads.count() > 0).collect();
     let month = availability(night);
+    let runs = || night.items.iter().flat_map(|item| &item.runs).flat_map(|run| &run.measured);
+    let elections = || runs().flat_map(|run| &run.result.account.elections);
+    let nodes_down = runs().flat_map(|run| &run.result.account.nodes_down);
     NightMeasures {
+        elections: elections().count() as u64,
+        unexplained_elections: elections().filter(|it| it.cause.is_none()).count() as u64,
+        unexplained_nodes_down: nodes_down.filter(|it| it.cause.is_none()).count() as u64,
         availability_percent: month.measured,
         is_availability_upper_bound: month.status == PromiseStatus::Undecided,
         availability_note: month.note,
@@ -70,6 +76,9 @@ pub(super) fn worst(one: NightMeasures, other: NightMeasures) -> NightMeasures {
         is_availability_upper_bound: one.is_availability_upper_bound || other.is_availability_upper_bound,
         slowest_failover: one.slowest_failover.into_iter().chain(other.slowest_failover).reduce(slower),
         failures_per_month: one.failures_per_month,
+        elections: one.elections + other.elections,
+        unexplained_elections: one.unexplained_elections + other.unexplained_elections,
+        unexplained_nodes_down: one.unexplained_nodes_down + other.unexplained_nodes_down,
         failover_s: one.failover_s.into_iter().chain(other.failover_s).reduce(f64::max),
         read_p50_us: one.read_p50_us.max(other.read_p50_us),
         read_p99_us: one.read_p99_us.max(other.read_p99_us),

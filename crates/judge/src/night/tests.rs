@@ -284,7 +284,8 @@ fn availability_is_what_the_faults_leave_of_the_budget() {
     nights.evidence.failures_per_month = 23.0;
     let kept = &nights.expect(kill(), Pass, &[]).promises[1];
     assert!(
-        kept.status == PromiseStatus::Holds && kept.note.contains("11.0 s; 99.99 % allows 23 a month"),
+        kept.status == PromiseStatus::Holds
+            && kept.note.contains("use 253.0 s of a monthly error budget of 259 s"),
         "{kept:?}"
     );
     let until_the_heal = edited(kill(), |run| run.cost.as_mut().unwrap().1.lasting_share = 1.0);
@@ -297,6 +298,23 @@ fn availability_is_what_the_faults_leave_of_the_budget() {
     nights.evidence.accepted = Vec::new();
     nights.evidence.failures_per_month = 40.0;
     nights.expect(kill(), Fail, &[New]);
+}
+
+#[test]
+fn errors_without_a_fault_are_charged_for_the_whole_month() {
+    let failing = |name| {
+        let rate = vaultquake_model::ErrorRate { load: "kv2.read via any".into(), percent: 40.0 };
+        edited(runs(name, &[11.0]), |run| run.result.account.unexplained_errors = Some(rate.clone()))
+    };
+    let month = |night: Vec<NightRun>| {
+        let mut nights = Nights::new();
+        nights.evidence.runs = night;
+        nights.evidence.judge(&nights.suite).promises.swap_remove(1)
+    };
+    let missed = month([runs(BENCHMARK, &[11.0]), failing(OTHER)].concat());
+    assert!(missed.status == PromiseStatus::Missed && missed.measured < Some(60.0), "{missed:?}");
+    let repeated = [runs(BENCHMARK, &[11.0]), failing(OTHER), runs(OTHER, &[11.0])];
+    assert_eq!(month(repeated.concat()).status, PromiseStatus::Holds);
 }
 
 #[test]
@@ -316,7 +334,7 @@ fn each_event_of_pods_is_charged_at_its_own_rate() {
     let kept = judged(0.5, 0.0);
     let percent = vaultquake_model::ErrorBudget::availability_percent(11.0 + 4.0 * 2.0 + 0.5 * 40.0);
     assert_eq!((kept.status, kept.measured), (PromiseStatus::Holds, Some(percent)));
-    assert!(kept.note.ends_with("it adds 4 of evicted at 2.0 s; it adds 0.5 of lost at 40.0 s"), "{kept:?}");
+    assert!(kept.note.ends_with("lost costs 40.0 s on average, and we assume 0.5 a month"), "{kept:?}");
     assert_eq!(judged(6.1, 0.0).status, PromiseStatus::Missed);
     assert_eq!(judged(0.5, 0.5).status, PromiseStatus::Undecided);
     assert_eq!(judged(0.0, 0.5).status, PromiseStatus::Holds);

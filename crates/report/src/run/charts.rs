@@ -11,8 +11,8 @@ use crate::number_format::{duration, latency, percent, three_digits};
 use crate::result_rows::grouped;
 use crate::{labels, notable};
 use vaultquake_model::{
-    ChartData, ERROR_BUDGET_ROW, Failover, Gauge, GrowthSeries, GrowthTrend, ObjectiveId, Operation,
-    RunResult, Violation,
+    ChartData, ERROR_BUDGET_ROW, ErrorBudget, Failover, Gauge, GrowthSeries, GrowthTrend, ObjectiveId,
+    Operation, RunResult, Violation,
 };
 
 /// Fewer points show no development.
@@ -158,15 +158,16 @@ pub fn budget(result: &RunResult) -> Option<Block> {
             1.0 => "1 such failure".to_owned(),
             several => format!("{} such failures", three_digits(several)),
         };
-        let keeps = if budget.projected_month_percent >= budget.target_percent { "keeps" } else { "breaks" };
+        let outcome = if budget.projected_month_percent >= budget.target_percent { "met" } else { "missed" };
         let before = format!(
             "The faults of this run cost {burned} of service (outages and the failed share of other seconds, for \
-             the worst workload and route), which is {share} of a month's budget. With {failures} a month, \
-             each with the same average cost, the availability of the month would be "
+             the worst workload and route), which is {share} of a month's budget. We assume {failures} a month, \
+             each with the same average cost. A month would then lose "
         );
+        let lost_ms = ErrorBudget { target_percent: budget.projected_month_percent }.month_s() * 1e3;
         Strong
-            .text(percent(budget.projected_month_percent))
-            .between(before, &format!(", which {keeps} the promise."))
+            .text(duration(lost_ms))
+            .between(before, &format!(" of service, so the target would be {outcome}."))
     };
     let target = percent(budget.target_percent);
     let month = duration(budget.month_budget_ms);

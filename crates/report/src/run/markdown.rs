@@ -1,6 +1,6 @@
 //! The summary of a run for a comment on a pull request. Long lists are cut and say by how much.
 
-use super::{sections, sites};
+use super::{account, sections, sites};
 use crate::document::ParagraphKind::{Lead, Normal};
 use crate::document::SectionKind::Main;
 use crate::document::Shape::Short;
@@ -30,6 +30,7 @@ pub fn markdown(result: &RunResult) -> String {
         sections::upgrade(result, ROWS_MAX),
         sites::section(result, ROWS_MAX),
         sections::alerts(result, ROWS_MAX, ROWS_MAX),
+        (!result.account.is_empty()).then(|| Normal.text(account::sentence(&result.account))),
         objectives(result),
         invariants(result),
         excuses_section(&result.excuses),

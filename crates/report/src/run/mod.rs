@@ -1,6 +1,7 @@
 //! The report of one run. A terminal gets the least, Markdown a summary for a pull request, and the page
 //! everything.
 
+mod account;
 mod charts;
 mod environment;
 mod file_differences;

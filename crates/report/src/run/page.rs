@@ -1,6 +1,6 @@
 //! The whole report of a run, as one page.
 
-use super::{charts, environment, file_differences, sections, sites};
+use super::{account, charts, environment, file_differences, sections, sites};
 use crate::document::ParagraphKind::{Caption, Lead, Normal, Small};
 use crate::document::SectionKind::{Article, Folded, Main, Sub, Unfolded};
 use crate::document::Shape::{Number, Prose, Short};
@@ -84,6 +84,7 @@ fn page(result: &RunResult, picture: &ChartData, differences: &[FileDifference],
             "Timeline",
             group![timeline, faults(result, detail), sections::actions(result, ROWS_MAX)]
         ),
+        account::section(&result.account, detail.rows),
         charts::ramps(result, picture),
         objectives(result, detail),
         (!result.invariants.is_empty())

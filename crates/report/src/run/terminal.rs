@@ -1,12 +1,12 @@
 //! The result of one run, or of several, for a terminal.
 
-use super::{sections, sites};
+use super::{account, sections, sites};
 use crate::document::ParagraphKind::{Hanging, Lead, Line, Normal};
 use crate::document::Shape::{Number, Prose, Short};
 use crate::document::Style::{Badge, Muted, Plain, Strong};
 use crate::document::terminal::{COLUMNS, fit, render};
 use crate::document::{Block, Format, Row, Table, Text, banner, each, group, indented, list, more, row};
-use crate::number_format::{count, counted, duration};
+use crate::number_format::{count, counted, duration, percent};
 use crate::styled_labels::badge_style;
 use crate::twin::twin_lines;
 use crate::{alerts, labels, notable, result_rows, summary_sentence, upgrade_steps, violations};
@@ -48,10 +48,11 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
             violated(result, BRIEF_MAX, |row| row.verdict == Verdict::Fail
                 && (row.gating || result.verdict == Verdict::Fail)),
             findings(result, BRIEF_MAX),
+            (!result.account.is_empty()).then(|| Hanging.text(account::sentence(&result.account))),
             missed_without_effect(result, &missed),
             excuses(result),
             irrelevant(result),
-            listed("Undecided, and not expected", &undecided_invariants(result)),
+            unchecked(result),
             Line.text(Muted.text(format!(
                 "--all-rows and the report show {}.",
                 counted(others.len() as u64, "more row")
@@ -61,26 +62,24 @@ pub fn terminal_brief(result: &RunResult, colour: bool) -> String {
     render(&group![head(result), Block::Gap, table, indented(2, details)], colour)
 }
 
-/// A run with a fault is mostly outage, so it misses any availability that is promised for a month.
+/// A run with a fault is mostly outage, so its availability says nothing about a month. The error budget
+/// does.
 fn missed_without_effect(result: &RunResult, missed: &[&Promise]) -> Block {
     let is_of_a_month =
         |row: &&Promise| row.id == ObjectiveId::Availability.name() && !result.faults.is_empty();
-    let (monthly, others): (Vec<&Promise>, Vec<&Promise>) = missed.iter().copied().partition(is_of_a_month);
     let describe = |row: &&Promise| format!("{} was {} (limit {})", row.id, row.cells[1], row.cells[0]);
-    let others: Vec<String> = others.iter().map(describe).collect();
+    let others: Vec<String> = missed.iter().filter(|row| !is_of_a_month(row)).map(describe).collect();
     let heading = "Missed, but not under `expect`";
     let others = if others.is_empty() { None } else { Some(format!("{heading}: {}.", others.join("; "))) };
-    group![
-        others.map(|line| Hanging.text(line)),
-        each(monthly, |row| Hanging.text(format!(
-            "Availability was {} in this run. Its promise is about a month, which a night judges.",
-            row.cells[1]
-        ))),
-    ]
-}
-
-fn listed(heading: &str, ids: &[&str]) -> Option<Block> {
-    if ids.is_empty() { None } else { Some(Normal.text(format!("{heading}: {}.", ids.join(", ")))) }
+    let budget = result.budget.as_ref().filter(|budget| budget.burned_ms > 0.0).map(|budget| {
+        Hanging.text(format!(
+            "The faults cost the worst load {} of service. An SLO of {} allows {} in a month.",
+            duration(budget.burned_ms),
+            percent(budget.target_percent),
+            duration(budget.month_budget_ms)
+        ))
+    });
+    group![others.map(|line| Hanging.text(line)), budget]
 }
 
 /// One line for each excuse, but for `not-under-test`, which the table shows.
@@ -94,19 +93,32 @@ fn excuses(result: &RunResult) -> Block {
     })
 }
 
+/// The owner of an application wants to know why a check does not apply to it.
 fn irrelevant(result: &RunResult) -> Block {
+    let is_of_an_application =
+        |row: &&InvariantRow| Application::INVARIANTS.iter().any(|id| id.name() == row.id);
     let rows = result.invariants.iter().filter(|row| row.does_not_apply());
-    each(rows, |row| Hanging.text(format!("{} {}: {}.", row.id, labels::DOES_NOT_APPLY, row.note)))
+    let (of_applications, others): (Vec<_>, Vec<_>) = rows.partition(is_of_an_application);
+    let others: Vec<_> = others.iter().map(|row| row.id.as_str()).collect();
+    group![
+        each(of_applications, |row| Hanging.text(format!(
+            "{} {}: {}.",
+            row.id,
+            labels::DOES_NOT_APPLY,
+            row.note
+        ))),
+        Normal.text(Text::from(others.join(", ")).between("Not applicable to this run: ", ".")),
+    ]
 }
 
-/// Invariants that the run had data for, and could not decide. A pass says nothing about them. Only a long
-/// run can decide `no-leak`, so it would always be listed.
-fn undecided_invariants(result: &RunResult) -> Vec<&str> {
+/// The checks that could not be completed, and that the verdict does not need because they are not about
+/// safety. If the run is inconclusive, its reasons say more.
+fn unchecked(result: &RunResult) -> Block {
     let is_excused = |row: &InvariantRow| result.excuses.iter().any(|used| used.check == row.id);
     let rows = result.invariants.iter().filter(|row| !row.gating && row.verdict == Verdict::Inconclusive);
-    rows.filter(|row| !is_excused(row) && !row.does_not_apply() && row.id != InvariantId::NoLeak.name())
-        .map(|row| row.id.as_str())
-        .collect()
+    let rows =
+        rows.filter(|row| result.verdict == Verdict::Pass && !is_excused(row) && !row.does_not_apply());
+    each(rows, |row| Hanging.text(format!("{} could not be checked: {}.", row.id, row.note)))
 }
 
 fn findings(result: &RunResult, alerts_max: usize) -> Block {
