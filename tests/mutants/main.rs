@@ -2,6 +2,7 @@
 //! again. VQ_MUTANTS=live plants all bugs on a real cluster, VQ_MUTANTS=save also saves these runs, and
 //! VQ_MUTANTS=soak searches for one bug with random faults.
 
+mod accounted;
 mod audit;
 mod bugs;
 mod catalogue;
@@ -213,5 +214,5 @@ fn judging(judged: &Judged) -> Vec<Trial> {
             [] => Ok(()),
             checkers => Err(format!("no planted bug for {}", checkers.join(", ")).into()),
         });
-    saved.chain([upgrade, plan, complete]).chain(monotonic::trials()).collect()
+    saved.chain([upgrade, plan, complete]).chain(monotonic::trials()).chain(accounted::trials()).collect()
 }

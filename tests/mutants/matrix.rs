@@ -25,12 +25,18 @@ pub fn wrong(mutant: &Mutant, verdicts: &Verdicts, result: &RunResult) -> Option
             wrong.push(format!("{id} does not report it"));
         }
     }
-    for (id, _) in verdicts.iter().filter(|(_, verdict)| **verdict == Verdict::Fail) {
+    // Most proxies make requests or polls fail without a fault. That tests whether the other checkers cope.
+    let is_of_account = |id: &str| {
+        matches!(InvariantId::from_name(id), Some(InvariantId::ErrorsExplained | InvariantId::ClusterStable))
+    };
+    let is_clean = mutant.name.starts_with("clean-");
+    let failed = verdicts.iter().filter(|(_, verdict)| **verdict == Verdict::Fail);
+    for (id, _) in failed.filter(|(id, _)| is_clean || !is_of_account(id)) {
         if !mutant.caught_by.contains(&id.as_str()) && !mutant.maybe_by.contains(&id.as_str()) {
             wrong.push(format!("{id} reports it, and must not"));
         }
     }
-    if mutant.name.starts_with("clean-") {
+    if is_clean {
         // Not the verdict of the whole run, which also depends on whether this machine was busy.
         let unsure = result.invariants.iter().filter(|row| row.gating && row.verdict != Verdict::Pass);
         wrong.extend(unsure.map(|row| format!("{} is {} of a clean run", row.id, row.verdict)));

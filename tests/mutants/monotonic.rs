@@ -21,7 +21,7 @@ pub fn trials() -> Vec<Trial> {
     ]
 }
 
-fn check<S: Strategy>(cases: S, property: impl Fn(S::Value) -> TestCaseResult) -> Result<(), Failed> {
+pub fn check<S: Strategy>(cases: S, property: impl Fn(S::Value) -> TestCaseResult) -> Result<(), Failed> {
     let config =
         Config { cases: CASES, max_shrink_iters: 20, failure_persistence: None, ..Config::default() };
     TestRunner::new(config).run(&cases, property).map_err(|error| error.to_string().into())
@@ -113,7 +113,7 @@ fn a_violation_fails_any_run() -> Result<(), Failed> {
     )
 }
 
-fn phase_start_ms(run: &SavedRun, wanted: Phase) -> f64 {
+pub fn phase_start_ms(run: &SavedRun, wanted: Phase) -> f64 {
     let is_start = |event: &Event| matches!(event, Event::Phase { phase } if *phase == wanted);
     run.journal.iter().find(|entry| is_start(&entry.event)).map_or(0.0, |entry| entry.t_ms)
 }

@@ -3,6 +3,7 @@
 
 pub mod certificates;
 pub mod changes;
+pub mod content;
 pub mod damage;
 pub mod engines;
 pub mod kv1;

@@ -37,6 +37,22 @@ pub async fn only_a_claim(asked: Asked, ctx: Arc<State>) -> Answer {
     with_a_claim(&asked, &ctx).await
 }
 
+pub async fn denies_reads(asked: Asked, ctx: Arc<State>) -> Answer {
+    if asked.kind == Kind::Read && asked.node == ctx.culprit() {
+        return Some(refused(403, "permission denied"));
+    }
+    ctx.forward(&asked).await
+}
+
+pub async fn steps_down(asked: Asked, ctx: Arc<State>) -> Answer {
+    if asked.kind == Kind::Read && ctx.since("the load").as_millis() >= 1_500 && ctx.is_first("the step-down")
+    {
+        let step_down = asked.at("sys/step-down").by(Method::POST).by_operator(&ctx.operator_token());
+        ctx.forward_to(ctx.leader(), &step_down).await?;
+    }
+    ctx.forward(&asked).await
+}
+
 fn is_culprits(asked: &Asked, ctx: &State, folder: &str) -> bool {
     let is_read = asked.kind == Kind::Operator && asked.method == Method::GET;
     is_read && asked.node == ctx.culprit() && asked.path.contains(folder)

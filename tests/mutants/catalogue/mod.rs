@@ -74,6 +74,7 @@ macro_rules! mutant {
 
 // After the macro, because these modules use it.
 mod changes;
+mod content;
 mod damage;
 mod engines;
 mod kv1;
@@ -85,11 +86,14 @@ mod under_faults;
 
 /// All mutants, in the order of the table.
 pub fn mutants() -> impl Iterator<Item = &'static Mutant> {
-    let of_secrets = secrets::MUTANTS.iter().chain(standbys::MUTANTS).chain(kv1::MUTANTS);
+    let of_secrets =
+        secrets::MUTANTS.iter().chain(standbys::MUTANTS).chain(kv1::MUTANTS).chain(content::MUTANTS);
     let undisturbed = of_secrets.chain(engines::MUTANTS).chain(leases::MUTANTS).chain(changes::MUTANTS);
     undisturbed.chain(under_faults::MUTANTS).chain(operations::MUTANTS).chain(damage::MUTANTS)
 }
 
+const ERRORS: &str = "errors-explained";
+const STABLE: &str = "cluster-stable";
 const LOST: &str = "no-lost-writes";
 const ORDER: &str = "linearizable";
 const GENUINE: &str = "responses-genuine";

@@ -1,7 +1,7 @@
 //! Mutants in which only standbys return wrong data.
 
-use super::{AUDIT, GENUINE, Mutant, SESSION};
-use crate::bugs::{legal, standbys};
+use super::{AUDIT, ERRORS, GENUINE, Mutant, SESSION, STABLE};
+use crate::bugs::{legal, nodes, standbys};
 
 pub const MUTANTS: &[Mutant] = &[
     mutant!("clean-read-only", "read-only", legal::clean, "Nothing.", [], []),
@@ -28,5 +28,21 @@ pub const MUTANTS: &[Mutant] = &[
         "Nothing is written, and one in ten reads of a standby says that the secret does not exist.",
         [GENUINE],
         [SESSION, AUDIT]
+    ),
+    mutant!(
+        "standby-denies-reads",
+        "read-only",
+        nodes::denies_reads,
+        "One standby answers every read with 403.",
+        [ERRORS],
+        []
+    ),
+    mutant!(
+        "leader-steps-down",
+        "read-only",
+        nodes::steps_down,
+        "The leader steps down, although nothing was done to it.",
+        [STABLE],
+        []
     ),
 ];
