@@ -245,6 +245,12 @@ impl<'a> Facts<'a> {
         self.track(node).is_some_and(|track| track.at(t_ms) == Some(role))
     }
 
+    /// Whether the node may have been the leader at some moment of `[from_ms, until_ms]`.
+    pub(crate) fn may_have_led(&self, node: &NodeId, from_ms: f64, until_ms: f64) -> bool {
+        let mut times = self.track(node).into_iter().flat_map(|track| track.may_be_active());
+        times.any(|(start_ms, end_ms)| start_ms <= until_ms && from_ms <= end_ms)
+    }
+
     /// The requests of the wanted loads. The harness's own failover probe belongs to no load.
     pub(crate) fn of_loads(&self, is_wanted: impl Fn(&Load) -> bool) -> Requests<'_> {
         self.history().of_loads((0..self.loads.len()).filter(|index| is_wanted(self.loads[*index].load)))

@@ -37,10 +37,7 @@ impl ReplicationDelays {
 }
 
 fn delays_all(facts: &Facts, fault: &FaultFact, over_ms: f64) -> bool {
-    let has_led = |node: &NodeId| {
-        let mut times = facts.track(node).into_iter().flat_map(|track| track.may_be_active());
-        times.any(|(from_ms, to_ms)| from_ms <= over_ms && fault.requested_ms <= to_ms)
-    };
+    let has_led = |node| facts.may_have_led(node, fault.requested_ms, over_ms);
     let slows_down = fault.kind.is_degradation() || fault.kind == FaultKind::LimitMemory;
     // In a bridge or a ring, a node can reach a majority without reaching the leader.
     matches!(fault.kind, FaultKind::Storm | FaultKind::Bridge | FaultKind::Ring)

@@ -120,10 +120,7 @@ fn missing(facts: &Facts, read: &AuditRead) -> (Vec<Violation>, usize) {
 
 /// Whether the request came shortly before this power loss, to one of its nodes or while one of them led.
 fn may_have_taken(facts: &Facts, fault: &FaultFact, op: &Operation) -> bool {
-    let led = |node: &NodeId| {
-        let mut times = facts.track(node).into_iter().flat_map(|track| track.may_be_active());
-        times.any(|(from_ms, to_ms)| from_ms <= op.done_ms() && op.sent_ms() <= to_ms)
-    };
+    let led = |node: &NodeId| facts.may_have_led(node, op.sent_ms(), op.done_ms());
     fault.kind == FaultKind::PowerLoss
         && fault.requested_ms - op.done_ms() <= WRITTEN_BACK_WITHIN_MS
         && fault.heal_requested_ms.is_none_or(|heal_ms| op.sent_ms() < heal_ms)

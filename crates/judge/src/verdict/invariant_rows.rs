@@ -217,7 +217,7 @@ struct Claims<'f> {
     knowledge: KnownFindings<'f>,
     /// Whether the run can have a verdict.
     is_valid: bool,
-    /// The evidence for the excuse `few-stragglers`.
+    /// The evidence for the exemption `few-stragglers`.
     stragglers: OnceCell<Option<String>>,
 }
 

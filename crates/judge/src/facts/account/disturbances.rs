@@ -232,7 +232,7 @@ fn reach<'f>(
     all_hit.dedup();
     // Only another fault can rightly make a node the leader while this one lasts.
     let until_ms = if together.len() > 1 { over_ms } else { fault.requested_ms };
-    let leads = |node| has_led(facts, node, fault.requested_ms - SETTLES_MS, until_ms);
+    let leads = |node| facts.may_have_led(node, fault.requested_ms - SETTLES_MS, until_ms);
     let needs_majority = facts.run.info.scenario.storage().is_raft();
     if matches!(fault.kind, FaultKind::Storm | FaultKind::Bridge | FaultKind::Ring) {
         Reach::Cluster
@@ -247,16 +247,10 @@ fn reach<'f>(
     }
 }
 
-/// Whether the node may have been the leader at some moment of this time.
-fn has_led(facts: &Facts, node: &NodeId, from_ms: f64, until_ms: f64) -> bool {
-    let mut times = facts.track(node).into_iter().flat_map(|track| track.may_be_active());
-    times.any(|(start_ms, end_ms)| start_ms <= until_ms && from_ms <= end_ms)
-}
-
 /// The nodes whose data the fault may have lost or damaged for good. An empty list stands for all nodes,
 /// which is also what the damage of a leader reaches.
 fn damaged_by<'f>(facts: &Facts, fault: &'f FaultFact) -> Option<&'f [NodeId]> {
-    let leads_later = |node| has_led(facts, node, fault.requested_ms, f64::INFINITY);
+    let leads_later = |node| facts.may_have_led(node, fault.requested_ms, f64::INFINITY);
     fault.kind.breaks().iter().find_map(|breakage| match breakage {
         Breakage::Visibility if !fault.nodes.iter().any(leads_later) => Some(&fault.nodes[..]),
         Breakage::LaterChanges | Breakage::Visibility => Some(&[][..]),

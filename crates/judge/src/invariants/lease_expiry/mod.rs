@@ -123,7 +123,7 @@ pub fn check(facts: &Facts) -> Checked {
     check_and_tally(facts).0
 }
 
-/// The evidence for the excuse `few-stragglers`, if only a few users were late, and not by much.
+/// The evidence for the exemption `few-stragglers`, if only a few users were late, and not by much.
 pub(crate) fn tolerated_stragglers(facts: &Facts) -> Option<String> {
     let (_, tally) = check_and_tally(facts);
     if tally.undecided == 0 || !tally.has_only_few_stragglers() {
