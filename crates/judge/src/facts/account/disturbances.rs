@@ -33,7 +33,9 @@ impl Disturbance {
     pub fn reaches(&self, op: &Request) -> bool {
         match &self.reach {
             Reach::Clients => op.route.is_service() || op.is_refused_by_quota(),
-            Reach::Overload => !is_rejected(op) || op.is_refused_by_quota(),
+            Reach::Overload => {
+                op.is_refused_by_quota() || !is_rejected(op) && op.error != Some(ErrorKind::Malformed)
+            }
             Reach::Standbys(nodes) => may_go_to(op, nodes),
             Reach::Leader(_) | Reach::Cluster => true,
         }
@@ -45,9 +47,10 @@ fn may_go_to(op: &Request, nodes: &[NodeId]) -> bool {
     op.route.is_service() || op.node.as_ref().is_none_or(|node| nodes.contains(node))
 }
 
-/// Whether a server has refused the request, which it does neither because it is down nor because it is slow.
-fn is_rejected(op: &Request) -> bool {
-    op.error == Some(ErrorKind::Status) && op.needs_no_slowness()
+/// Whether a server has refused the request with a 4xx, which it does neither because it is down nor because
+/// it is slow.
+pub(super) fn is_rejected(op: &Request) -> bool {
+    op.status.is_some_and(|status| (400..500).contains(&status) && status != 412)
 }
 
 enum Reach {
@@ -66,9 +69,10 @@ enum Reach {
 pub(super) struct Disturbances<'f> {
     facts: &'f Facts<'f>,
     spans: Spans<Disturbance>,
-    /// From each of these moments on, data may be missing or damaged on these nodes, or on all if none is
-    /// named.
-    data_losses: Vec<(f64, &'f [NodeId])>,
+    /// From this moment on, the cluster may have gone back to an earlier state.
+    rollback_ms: f64,
+    /// From each of these moments on, data may be damaged on these nodes, or on all if none is named.
+    damages: Vec<(f64, &'f [NodeId])>,
     /// From this moment on, a node is down for good.
     node_lost_ms: f64,
     recovery: Recovery,
@@ -83,13 +87,14 @@ impl<'f> Disturbances<'f> {
         if facts.loads.iter().any(|it| it.load.rate.ramp_length().is_some()) {
             spans.push(recovery.timed(0.0, f64::INFINITY, "the ramp".to_owned(), true, Reach::Overload));
         }
-        let data_losses =
-            facts.faults.iter().filter_map(|it| Some((it.requested_ms, damaged_by(facts, it)?)));
+        let rollbacks = facts.faults.iter().filter(|fault| takes_back_changes(facts, fault));
+        let damages = facts.faults.iter().filter(|fault| fault.kind == FaultKind::Corrupt);
         let never_healed = facts.faults.iter().filter(|fault| fault.stays_down());
         Self {
             facts,
             spans: spans.into_iter().collect(),
-            data_losses: data_losses.chain([(facts.first_restore_ms(), &[][..])]).collect(),
+            rollback_ms: rollbacks.map(|fault| fault.requested_ms).fold(facts.first_restore_ms(), f64::min),
+            damages: damages.map(|fault| (fault.requested_ms, damaged_by(facts, fault))).collect(),
             node_lost_ms: never_healed.map(|fault| fault.requested_ms).fold(f64::INFINITY, f64::min),
             recovery,
         }
@@ -110,13 +115,17 @@ impl<'f> Disturbances<'f> {
         all.max_by(|a, b| b.is_declared.cmp(&a.is_declared).then(a.deadline_ms.total_cmp(&b.deadline_ms)))
     }
 
-    /// Whether the request failed because of something that a fault has left behind for good: data that is
-    /// gone, or a dead node to which the client or its balancer still sends requests.
+    /// Whether the request failed because of something that a fault has left behind for good: a secret or a
+    /// token that is gone, damaged data, or a dead node to which the client or its balancer still sends
+    /// requests.
     pub fn is_aftermath(&self, op: &Request) -> bool {
-        let meets_loss = |(lost_ms, nodes): &(f64, &[NodeId])| {
-            op.done_ms() >= *lost_ms && (nodes.is_empty() || may_go_to(op, nodes))
+        let meets_damage = |(damaged_ms, nodes): &(f64, &[NodeId])| {
+            op.done_ms() >= *damaged_ms && (nodes.is_empty() || may_go_to(op, nodes))
         };
-        op.status.is_some() && self.data_losses.iter().any(meets_loss)
+        // The exit code of a program does not tell a missing secret from other errors.
+        let may_miss_data = is_rejected(op) && !op.is_refused_by_quota() || op.error == Some(ErrorKind::Exit);
+        op.done_ms() >= self.rollback_ms && may_miss_data
+            || op.status.is_some() && self.damages.iter().any(meets_damage)
             || op.done_ms() >= self.node_lost_ms && op.route.is_service() && !is_rejected(op)
             || self.facts.was_aimed_at_dead_node(op)
     }
@@ -135,7 +144,7 @@ impl<'f> Disturbances<'f> {
         let NodeDown { node, start_ms, end_ms, was_sealed, .. } = down;
         self.latest(*start_ms, |reach| match reach {
             Reach::Clients => false,
-            Reach::Overload => !was_sealed,
+            Reach::Overload => !was_sealed || end_ms - start_ms < ELECTION_MS,
             Reach::Standbys(nodes) => nodes.contains(node),
             Reach::Leader(nodes) => nodes.contains(node) || end_ms - start_ms < ELECTION_MS,
             Reach::Cluster => true,
@@ -205,7 +214,13 @@ fn of_faults(facts: &Facts, recovery: &Recovery) -> Vec<Timed> {
         let reach = reach(facts, fault, over_ms, together);
         recovery.timed(fault.requested_ms, over_ms, fault.id.clone(), false, reach)
     };
-    faults().map(timed).collect()
+    // The repair of a damaged file makes its node the leader, and fills another node from it.
+    let repair = |fault: &FaultFact| {
+        let start_ms = fault.heal_requested_ms.filter(|_ms| fault.kind == FaultKind::Corrupt)?;
+        let over_ms = fault.over_ms().unwrap_or(f64::INFINITY);
+        Some(recovery.timed(start_ms, over_ms, fault.id.clone(), false, Reach::Cluster))
+    };
+    faults().map(timed).chain(faults().filter_map(repair)).collect()
 }
 
 /// Watching a token expire and replacing a key do nothing to the load.
@@ -234,7 +249,9 @@ fn reach<'f>(
     let until_ms = if together.len() > 1 { over_ms } else { fault.requested_ms };
     let leads = |node| facts.may_have_led(node, fault.requested_ms - SETTLES_MS, until_ms);
     let needs_majority = facts.run.info.scenario.storage().is_raft();
-    if matches!(fault.kind, FaultKind::Storm | FaultKind::Bridge | FaultKind::Ring) {
+    if fault.kind == FaultKind::Storm {
+        Reach::Overload
+    } else if matches!(fault.kind, FaultKind::Bridge | FaultKind::Ring) {
         Reach::Cluster
     } else if fault.kind.is_non_disruptive() {
         Reach::Clients
@@ -247,16 +264,17 @@ fn reach<'f>(
     }
 }
 
-/// The nodes whose data the fault may have lost or damaged for good. An empty list stands for all nodes,
-/// which is also what the damage of a leader reaches.
-fn damaged_by<'f>(facts: &Facts, fault: &'f FaultFact) -> Option<&'f [NodeId]> {
+fn takes_back_changes(facts: &Facts, fault: &FaultFact) -> bool {
+    let breaks = |breakage| fault.kind.breaks().contains(&breakage);
+    breaks(Breakage::LaterChanges)
+        || breaks(Breakage::NewestChanges) && !facts.keeps_majority_without(&fault.nodes)
+}
+
+/// The nodes on which the damage can show. An empty list stands for all nodes, which is what the damage of a
+/// leader reaches.
+fn damaged_by<'f>(facts: &Facts, fault: &'f FaultFact) -> &'f [NodeId] {
     let leads_later = |node| facts.may_have_led(node, fault.requested_ms, f64::INFINITY);
-    fault.kind.breaks().iter().find_map(|breakage| match breakage {
-        Breakage::Visibility if !fault.nodes.iter().any(leads_later) => Some(&fault.nodes[..]),
-        Breakage::LaterChanges | Breakage::Visibility => Some(&[][..]),
-        Breakage::NewestChanges if !facts.keeps_majority_without(&fault.nodes) => Some(&[][..]),
-        Breakage::NewestChanges | Breakage::Freshness | Breakage::UnsyncedAuditEntries => None,
-    })
+    if fault.nodes.iter().any(leads_later) { &[] } else { &fault.nodes }
 }
 
 /// The restores, and the actions with `disrupts`.

@@ -5,12 +5,12 @@
 //! the scenario allows for the recovery.
 
 use super::super::{Facts, LoadOps};
-use super::disturbances::{Disturbance, Disturbances};
+use super::disturbances::{Disturbance, Disturbances, is_rejected};
 use crate::history::Request;
 use std::collections::BTreeMap;
 use vaultquake_model::{
     CutOff, ErrorKind, LevelFigure, NodeId, Objective, ObjectiveId, Phase, RECOVERED_AFTER, RequestAccount,
-    RoutedObjective, ServiceLevel, Unit,
+    RoutedObjective, ServiceLevel, Unit, Workload,
 };
 
 /// A load may have so many unexplained failures, or one in [`REQUESTS_PER_TOLERATED`] if that is more. A
@@ -151,7 +151,7 @@ pub(super) fn account(facts: &Facts, load: &LoadOps, disturbances: &Disturbances
             ledger.explain(&op.node, 1, disturbance.is_declared);
         } else if disturbances.is_aftermath(&op) {
             ledger.explain(&op.node, 1, false);
-        } else if deletes && op.error == Some(ErrorKind::NotFound) {
+        } else if deletes && op.error == Some(ErrorKind::NotFound) || may_meet_no_lease(&op) {
             ledger.explain(&op.node, 1, true);
         } else if let Some(tail) = tail.as_mut().filter(|tail| tail.goes_on_with(&op, pause_ms)) {
             tail.last_ms = op.due_ms();
@@ -198,6 +198,14 @@ pub(super) fn account(facts: &Facts, load: &LoadOps, disturbances: &Disturbances
         undisturbed,
         still_failing: if still_failing > tolerance { still_failing } else { 0 },
     }
+}
+
+/// A renewal can lose the race against the load's own revocation. `lease-expiry` judges each such refusal,
+/// and fails if the lease was still valid.
+fn may_meet_no_lease(op: &Request) -> bool {
+    matches!(op.op, Workload::DatabaseRenew | Workload::DatabaseRevoke)
+        && is_rejected(op)
+        && !op.is_refused_by_quota()
 }
 
 /// Whether the scenario expects an error rate of this load that allows so many failures. In a run with

@@ -117,6 +117,30 @@ fn a_fault_of_one_standby_explains_no_errors_of_another_node() {
     check(&refusing("n2"), Fail, "failed through n3");
 }
 
+/// The errors begin long after the fault, on another node.
+fn late_errors(kind: FaultKind, status: u16) -> u64 {
+    let run = only_reads().requested(5e3, "f1", kind, "n2", &["n2"]).applied(5_001.0, "f1").healed(6e3, "f1");
+    let account = judge(&refused(run.build(), 25e3..27e3, status)).account;
+    account.requests.iter().map(|it| it.unexplained).sum()
+}
+
+#[test]
+fn a_restore_explains_only_what_is_missing_and_a_storm_only_what_an_overload_causes() {
+    assert!(late_errors(FaultKind::ForceRestore, 404) == 0 && late_errors(FaultKind::ForceRestore, 500) > 0);
+    assert!(late_errors(FaultKind::Storm, 503) == 0 && late_errors(FaultKind::Storm, 403) > 0);
+}
+
+#[test]
+fn the_repair_of_a_damaged_standby_explains_an_election() {
+    let cause = |repair_ms| {
+        let run = only_reads().requested(5e3, "f1", FaultKind::Corrupt, "n3", &["n3"]).applied(5_001.0, "f1");
+        let repair = Event::HealRequested { fault: "f1".into() };
+        let run = with_election(run.event(repair_ms, repair).healed(35e3, "f1")).build();
+        judge(&run).account.elections[0].cause.clone()
+    };
+    assert_eq!([cause(15e3), cause(30e3)], [Some("f1".to_owned()), None]);
+}
+
 #[test]
 fn a_new_term_is_an_election_and_a_leader_that_answers_again_is_none() {
     let term = |term| Event::Term { term, leader: node("n1") };
