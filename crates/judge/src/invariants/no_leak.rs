@@ -44,8 +44,11 @@ pub fn complete(facts: &Facts, row: &mut InvariantRow) {
     let is_stretched = facts.run.info.scenario.stretched_to().is_some();
     row.gating |= is_stretched && row.verdict == Verdict::Fail && leaks.any(is_long);
     let metrics = row.metrics.get_or_insert_default();
-    let is_too_short = growth.series.iter().all(|series| series.judged_ms.is_none());
-    metrics.does_not_apply = is_too_short && !row.gating;
+    // Memory needs the longest time. A run that is too short for it cannot rule out a leak.
+    let has_memory = growth.series.iter().any(|series| series.gauge == Gauge::Memory);
+    let mut slowest = growth.series.iter().filter(|series| !has_memory || series.gauge == Gauge::Memory);
+    let is_too_short = slowest.all(|series| series.judged_ms.is_none());
+    metrics.does_not_apply = is_too_short && row.verdict != Verdict::Fail && !row.gating;
     metrics.growth = if has_data(facts) { Some(Box::new(growth.clone())) } else { None };
 }
 

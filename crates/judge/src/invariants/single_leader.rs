@@ -11,7 +11,7 @@
 //! noticed its successor, and clients that use it are not served.
 
 use super::{Checked, line, line_at, listed, violation};
-use crate::facts::{Facts, POLL_GAP_MIN_MS, RoleTrack};
+use crate::facts::{Facts, FaultFact, POLL_GAP_MIN_MS, RoleTrack};
 use crate::history::{First, Request};
 use std::collections::BTreeMap;
 use vaultquake_model::{Entry, Event, FaultKind, NodeId, Role, Violation, ViolationCode as Code};
@@ -73,7 +73,9 @@ pub fn check(facts: &Facts) -> Checked {
         // A node that joins is watched from its start on.
         let is_new = !facts.running_at(from_ms).contains(&&track.node);
         let from_ms = if is_new { track.segments[0].start_ms } else { from_ms };
-        let (start_ms, end_ms) = track.unwatched(from_ms, until_ms, UNWATCHED_MAX_MS)?;
+        let gap_after = |t_ms| track.unwatched(t_ms, until_ms, UNWATCHED_MAX_MS);
+        let mut gaps = std::iter::successors(gap_after(from_ms), |(_, end_ms)| gap_after(*end_ms));
+        let (start_ms, end_ms) = gaps.find(|gap| !fails_polls_in_a_fault(facts, track, *gap))?;
         Some(format!("{} was not seen from {:.1} s to {:.1} s", track.node, start_ms / 1e3, end_ms / 1e3))
     });
     uncertainties.extend(blind);
@@ -86,6 +88,16 @@ pub fn check(facts: &Facts) -> Checked {
         None
     };
     Checked::new(acks, uncertainties, violations).noted(claims)
+}
+
+/// A node that cannot reach its storage responds to polls with an error. It was watched, and did not claim to
+/// lead.
+fn fails_polls_in_a_fault(facts: &Facts, track: &RoleTrack, (start_ms, end_ms): (f64, f64)) -> bool {
+    let lasts = |fault: &FaultFact| {
+        fault.is_felt_in(start_ms, start_ms + UNWATCHED_MAX_MS)
+            && fault.is_felt_in(end_ms - UNWATCHED_MAX_MS, end_ms)
+    };
+    track.at(start_ms.midpoint(end_ms)) == Some(Role::Confused) && facts.faults.iter().any(lasts)
 }
 
 /// How long an election can explain two nodes that claim to lead.
@@ -304,6 +316,23 @@ mod tests {
         assert_eq!(unseen("n2", 5_500.0, 9_500.0).0, Verdict::Inconclusive);
         assert_eq!(unseen("n2", 5_500.0, 7_500.0).0, Verdict::Pass);
         assert_eq!(unseen("n1", 12_500.0, 26_000.0).0, Verdict::Pass);
+    }
+
+    #[test]
+    fn a_node_that_responds_with_errors_is_watched_only_during_a_fault() {
+        // The fault lasts from 12 s to 27 s.
+        let confused = |from_ms: f64, to_ms: f64| {
+            let run = kill_run().role("n3", from_ms, Role::Confused, from_ms - 50.0);
+            let mut run = run.role("n3", to_ms, Role::Standby, to_ms - 50.0).build();
+            run.journal.retain(|entry| match &entry.event {
+                vaultquake_model::Event::Indices { node, .. } => {
+                    node.0 != "n3" || !(from_ms + 1e3..to_ms).contains(&entry.t_ms)
+                }
+                _ => true,
+            });
+            verdict(&run).0
+        };
+        assert_eq!([confused(13e3, 20e3), confused(31e3, 38e3)], [Verdict::Pass, Verdict::Inconclusive]);
     }
 
     #[test]

@@ -25,6 +25,7 @@ pub(crate) fn incidents_row(facts: &Facts) -> Option<InvariantRow> {
     let violations = missed.map(missed_alert).collect();
     let mut metrics = InvariantMetrics::default();
     metrics.alerts = Some(Box::new(AlertCoverage { incidents, firings }));
+    metrics.does_not_apply = account.total() == 0;
     let none = if account.total() == 0 {
         Some("there was no outage, and no node was down or sealed".to_owned())
     } else {

@@ -3,7 +3,7 @@
 use super::descriptor::{Applies, Criterion, READS_AUDIT_FILES, SEARCHES_FOR_SECRETS, criteria};
 use super::features::divides;
 use super::scenario_requirements::*;
-use crate::{BackendKind, Scenario};
+use crate::{ActionKind, BackendKind, FaultKind, Scenario};
 
 criteria! {
     /// What must hold in a run. Results list invariants in this order. New ones go to the end.
@@ -82,7 +82,7 @@ criteria! {
         title: "Snapshots are complete",
         meaning: "a snapshot taken under load contains exactly what was acknowledged before it",
         requires: &[WRITE_LOAD],
-        applies: Applies::IfExpected,
+        applies: Applies::When(restores_snapshots),
         invalidated_by_restore: true,
     }
     AuditOrNothing {
@@ -163,6 +163,7 @@ criteria! {
         title: "Replaced keys and tokens are rejected",
         meaning: "replaced key shares unseal no node, and a revoked root token is rejected",
         requires: &[KEY_REPLACEMENT, RESTART_AFTER_REKEY],
+        applies: Applies::With(&[CREDENTIAL_REPLACEMENT, RESTART_AFTER_REKEY]),
     }
     LostOnlyNewest {
         id: "lost-only-newest",
@@ -315,6 +316,20 @@ criteria! {
         meaning: "every election and every node that goes down is explained by a fault, or the scenario \
                   declares it",
     }
+}
+
+/// Unless the scenario expects it, the snapshots of its actions are restored if the load writes secrets and a
+/// new cluster can open them.
+fn restores_snapshots(scenario: &Scenario, backend: BackendKind) -> bool {
+    let deployment = &scenario.deployment;
+    let takes_one = scenario.actions.iter().any(|action| matches!(action.deed, ActionKind::Snapshot { .. }));
+    let is_own_cluster = backend.owns_nodes() && !deployment.from_snapshot && deployment.rehearsal.is_none();
+    let keeps_seal =
+        !scenario.has_fault(FaultKind::MigrateSeal) && !scenario.has_fault(FaultKind::ForceRestore);
+    let writes = scenario.load.iter().any(|load| load.workload.stores_a_version());
+    // A snapshot contains the address of an audit collector, which the new cluster does not have.
+    scenario.expects(InvariantId::SnapshotEqual.name())
+        || takes_one && is_own_cluster && keeps_seal && writes && !scenario.blueprint.has_collector()
 }
 
 impl InvariantId {

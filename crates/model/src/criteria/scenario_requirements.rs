@@ -215,6 +215,12 @@ pub const RESTART: Precondition = Precondition {
     help: "add a step such as `restart: follower`",
 };
 
+/// A new encryption key leaves nothing that could be tried afterwards.
+pub const CREDENTIAL_REPLACEMENT: Precondition = Precondition {
+    is_missing: |it| it.no_step(|step| matches!(step.fault, FaultKind::Rekey | FaultKind::RevokeRoot)),
+    ..KEY_REPLACEMENT
+};
+
 pub const KEY_REPLACEMENT: Precondition = Precondition {
     is_missing: |it| it.no_step(|step| step.fault.replaces_keys()),
     reason: "no key shares and no root token are replaced",

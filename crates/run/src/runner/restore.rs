@@ -24,7 +24,7 @@ use vaultquake_cluster::tasks::try_join_all;
 use vaultquake_load::Keyspace;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
-use vaultquake_model::{Event, FaultKind, InvariantId, RestoreInto, Scenario, bail};
+use vaultquake_model::{BackendKind, Event, InvariantId, RestoreInto, Scenario, bail};
 
 /// After a restore the server seals itself. It is unsealed with the keys of the snapshot and then elects
 /// itself.
@@ -33,18 +33,10 @@ const POLL_EVERY: Duration = Duration::from_millis(100);
 const LEADER_WITHIN: Duration = Duration::from_secs(15);
 pub(super) const SNAPSHOT_EQUAL: &str = InvariantId::SnapshotEqual.name();
 
-/// Whether the snapshots that actions take are restored at the end. Unless the scenario expects that, it is
-/// done if the load writes secrets and a new cluster can open the snapshot.
+/// Whether the snapshots that actions take are restored at the end.
 pub(super) fn verifies_snapshots(run: &Run) -> bool {
-    let scenario = &run.request.scenario;
-    let is_own_cluster =
-        !run.testbed.is_attached() && !scenario.deployment.from_snapshot && !run.is_rehearsal();
-    let keeps_seal =
-        !scenario.has_fault(FaultKind::MigrateSeal) && !scenario.has_fault(FaultKind::ForceRestore);
-    let writes = scenario.load.iter().any(|load| load.workload.stores_a_version());
-    // A snapshot contains the address of an audit collector, which the new cluster does not have.
-    scenario.expects(SNAPSHOT_EQUAL)
-        || is_own_cluster && keeps_seal && writes && !scenario.blueprint.has_collector()
+    let backend = BackendKind::from_name(run.testbed.cluster.backend());
+    InvariantId::SnapshotEqual.criterion().is_exercised(&run.request.scenario, backend)
 }
 
 /// Returns the active node, and an operator's client of it.
