@@ -83,7 +83,8 @@ pub(super) fn spend(night: &Night, budget: ErrorBudget, promise: &mut PromiseRow
     }
 
     let standing_s = standing.as_ref().map_or(0.0, StandingErrors::month_s);
-    let month_s = standing_s + charges.iter().map(|charge| charge.cost_s * charge.per_month).sum::<f64>();
+    let events_s: f64 = charges.iter().map(|charge| charge.cost_s * charge.per_month).sum();
+    let month_s = (standing_s + events_s).min(ErrorBudget::MONTH_S);
     promise.measured = Some(ErrorBudget::availability_percent(month_s));
     promise.note = describe(budget, month_s, standing.as_ref(), &charges);
     let is_spent = month_s > budget.month_s();
