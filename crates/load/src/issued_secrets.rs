@@ -18,8 +18,8 @@ impl IssuedSecrets {
         }
     }
 
-    pub fn take(&self) -> Vec<(&'static str, String)> {
-        std::mem::take(&mut self.0.lock().unwrap())
+    pub fn all(&self) -> Vec<(&'static str, String)> {
+        self.0.lock().unwrap().clone()
     }
 }
 
@@ -32,6 +32,6 @@ mod tests {
         let issued = IssuedSecrets::default();
         (0..100).for_each(|number| issued.note("password", &number.to_string()));
         (0..100).for_each(|_| issued.note("key", "always the same"));
-        assert_eq!(issued.take().len(), KEPT_OF_A_KIND + 1);
+        assert_eq!(issued.all().len(), KEPT_OF_A_KIND + 1);
     }
 }

@@ -123,8 +123,8 @@ impl Keyspace {
 
     /// The passwords and private keys to search the servers' files for, each with the words for its kind.
     #[doc(hidden)]
-    pub fn take_issued_secrets(&self) -> Vec<(&'static str, String)> {
-        self.issued.take()
+    pub fn issued_secrets(&self) -> Vec<(&'static str, String)> {
+        self.issued.all()
     }
 
     pub fn with_value_size(self, bytes: usize) -> Self {

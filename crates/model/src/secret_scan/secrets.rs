@@ -7,12 +7,14 @@ use std::io;
 use std::path::Path;
 
 /// A value that only the harness and the server may know. Like the keys themselves, it cannot be printed.
+#[derive(Clone)]
 pub struct Secret {
     /// Describes the secret without revealing it.
     pub name: String,
     pub bytes: Vec<u8>,
 }
 
+#[derive(Clone)]
 pub struct RunSecrets {
     pub secrets: Vec<Secret>,
     /// The names of the tenants. They are not secret, and are in every file about the tenants' requests.
@@ -67,7 +69,8 @@ impl RunSecrets {
         Ok(Self::from_file(file))
     }
 
-    pub(crate) fn with_issued(mut self, issued: &[(&str, String)]) -> Self {
+    /// Adds what the servers have issued, each with the words for its kind.
+    pub fn with_issued(mut self, issued: &[(&str, String)]) -> Self {
         for (number, (kind, text)) in issued.iter().filter(|(_, text)| text.len() >= LENGTH_MIN).enumerate() {
             self.secrets.push(Secret { name: format!("{kind} {number}"), bytes: text.clone().into_bytes() });
         }

@@ -19,7 +19,7 @@ use tokio::runtime::Handle;
 use tokio::sync::{Mutex, MutexGuard};
 use vaultquake_cluster::backend::{Ability, Cluster, ClusterView, Signal};
 use vaultquake_cluster::machine::{blocking, priority};
-use vaultquake_load::LoadEngine;
+use vaultquake_load::{Keyspace, LoadEngine};
 use vaultquake_model::record::Journal;
 use vaultquake_model::{
     ByteCount, ErrorKind, Event, NodeId, ObjectiveId, Operation, PlaintextSearch, Role, Scenario, Unit,
@@ -76,6 +76,7 @@ impl Housekeeping {
         let keeper = Keeper {
             rotate_at: if testbed.is_attached() { None } else { Some(rotate_at) },
             digest,
+            keys: engine.keys.clone(),
             tally: Tally::new(&request.scenario, length.0),
             shared: shared.clone(),
             cluster: testbed.cluster.clone(),
@@ -114,6 +115,7 @@ struct Keeper {
     /// `None` if the files are not ours.
     rotate_at: Option<u64>,
     digest: Digest,
+    keys: Arc<Keyspace>,
     tally: Tally,
     shared: Arc<LongRun>,
     cluster: Arc<dyn Cluster>,
@@ -150,6 +152,7 @@ impl Keeper {
     }
 
     fn rotate(&mut self, limit: u64) -> io::Result<()> {
+        self.digest.look_for_issued(&self.keys.issued_secrets())?;
         self.digest.shorten_logs(limit / 4)?;
         if !self.digest.needs_rotation(limit) || self.cluster.lacks(Ability::RotateAudit).is_some() {
             return Ok(());

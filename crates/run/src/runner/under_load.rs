@@ -150,7 +150,7 @@ impl Run<'_> {
         path.close(journal).await;
         renewal.abort();
         engine.close();
-        for (kind, secret) in engine.keys.take_issued_secrets() {
+        for (kind, secret) in engine.keys.issued_secrets() {
             folder.remember_issued(kind, secret);
         }
         observers.stop().await;

@@ -20,6 +20,9 @@ pub struct Digest {
     audit: AuditFollower,
     logs: Vec<(NodeId, NodeLog)>,
     searching: Searching<'static>,
+    secrets: RunSecrets,
+    /// How many issued secrets the search includes.
+    issued: usize,
     started_at: LogStart,
     journal: Journal,
 }
@@ -40,9 +43,20 @@ impl Digest {
             audit: AuditFollower::new(files),
             logs: logs.collect(),
             searching,
+            secrets: secrets.clone(),
+            issued: 0,
             started_at: started_at.into(),
             journal,
         })
+    }
+
+    /// Also searches for these passwords and keys, which are all that the load has kept so far.
+    pub fn look_for_issued(&mut self, issued: &[(&str, String)]) -> io::Result<()> {
+        if issued.len() > self.issued {
+            self.issued = issued.len();
+            self.searching.look_for(&self.secrets.clone().with_issued(issued))?;
+        }
+        Ok(())
     }
 
     pub fn acknowledge(&mut self, operation: &Operation) {

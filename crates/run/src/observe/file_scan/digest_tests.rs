@@ -120,6 +120,20 @@ fn a_missing_entry_and_a_secret_in_a_removed_file_are_in_the_journal_before_the_
 }
 
 #[test]
+fn a_removed_file_is_searched_for_the_passwords_that_were_issued_meanwhile() {
+    const PASSWORD: &str = "made-up-Pa55word-0123";
+    let mut sim = Simulation::new();
+    sim.serve(3);
+    sim.digest.look_for_issued(&[("database password", PASSWORD.into())]).unwrap();
+    sim.append("audit.log", &format!("{PASSWORD} {CANARY}\n"));
+    sim.serve(60);
+    let (_, searched) = sim.finish();
+    let mut found: Vec<_> = searched.hits.iter().map(|hit| hit.secret.as_str()).collect();
+    found.sort_unstable();
+    assert_eq!(found, ["canary", "database password 0"]);
+}
+
+#[test]
 fn a_renamed_file_stays_until_the_server_has_opened_a_new_one() {
     let mut sim = Simulation::new();
     sim.append("audit.log", &"\n".repeat(3_000));

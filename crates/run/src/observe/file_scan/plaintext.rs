@@ -83,6 +83,13 @@ impl<'a> Searching<'a> {
         Ok(Self { search, controls, is_cancelled, found })
     }
 
+    /// Searches for these secrets from now on.
+    pub fn look_for(&mut self, secrets: &RunSecrets) -> io::Result<()> {
+        let words: Vec<String> = self.controls.iter().map(|(_, word)| word.clone()).collect();
+        self.search = Search::new(&secrets.secrets, &words)?;
+        Ok(())
+    }
+
     fn of_node(&mut self, node: &NodeRemains, kind: PlaceKind) {
         let files = &node.files;
         let found: Vec<io::Result<Vec<PathBuf>>> = match kind {
