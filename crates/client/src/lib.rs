@@ -31,6 +31,7 @@ mod hang_limit;
 mod hosts_file;
 mod http_proxy;
 mod load_client;
+pub mod ocsp;
 mod p521_signatures;
 mod prepared_request;
 mod proxy_settings;

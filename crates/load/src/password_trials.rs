@@ -36,7 +36,11 @@ impl PasswordTrials {
             loop {
                 let turn = turns.acquire().await;
                 let sent_ms = journal.now_ms();
-                let (worked, said) = match database.log_in(&username, &password).await {
+                let (login, user) = database.log_in_and_look(&username, &password).await;
+                if let Some(user) = user {
+                    journal.write(Event::DatabaseUserSeen { subject: subject.clone(), user });
+                }
+                let (worked, said) = match login {
                     Login::Worked => (Some(true), String::new()),
                     Login::Refused(reason) => (Some(false), reason),
                     Login::Unclear(reason) => (None, reason),

@@ -1,6 +1,7 @@
 //! A real PostgreSQL is started, killed and brought back.
 
 use vaultquake_cluster::services::{Database, Installation, Login, RoleFacts, SqlResult};
+use vaultquake_model::DatabaseUser;
 
 pub async fn comes_goes_and_comes_back(installation: &Installation) {
     let private = tempfile::tempdir().unwrap();
@@ -10,7 +11,13 @@ pub async fn comes_goes_and_comes_back(installation: &Installation) {
     let name = format!("v-x-{}-1", database.mark());
     session.execute(&format!("CREATE ROLE \"{name}\" LOGIN PASSWORD 'right'")).await.unwrap();
     assert_eq!(session.roles().await.unwrap(), std::slice::from_ref(&name));
-    assert_eq!(database.log_in(&name, "right").await, Login::Worked);
+    let worked = |comment: &str, is_administrator| {
+        (Login::Worked, Some(DatabaseUser { comment: comment.into(), is_administrator }))
+    };
+    assert_eq!(database.log_in_and_look(&name, "right").await, worked("", false));
+    let promotion = format!("ALTER ROLE \"{name}\" CREATEDB; COMMENT ON ROLE \"{name}\" IS 'writer'");
+    session.execute(&promotion).await.unwrap();
+    assert_eq!(database.log_in_and_look(&name, "right").await, worked("writer", true));
     assert!(matches!(database.log_in(&name, "wrong").await, Login::Refused(_)));
     let (_, evidence) = database.kill().await.unwrap();
     assert!(evidence.contains("signal 9") && evidence.contains("refused"), "{evidence}");

@@ -6,7 +6,10 @@ use crate::services::Database;
 use serde_json::{Value, json};
 use std::time::Instant;
 use vaultquake_client::Client;
-use vaultquake_model::{Blueprint, STATIC_ROLE, STATIC_ROTATION, Span};
+use vaultquake_model::{Blueprint, DatabaseRole, STATIC_ROLE, STATIC_ROTATION, Span};
+
+const CREATE_USER: &str =
+    r#"CREATE ROLE "{{name}}" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}';"#;
 
 /// Connects the blueprint's database engine, if it has one, to `database`. `lease_ttl` replaces the
 /// documented time to live.
@@ -28,7 +31,7 @@ pub async fn set_up_database(
     for role in &engine.roles {
         let made = json!({
             "db_name": engine.connection,
-            "creation_statements": creation_statements(role.grants.as_deref()),
+            "creation_statements": creation_statements(role),
             "default_ttl": seconds(ttl),
             "max_ttl": seconds(engine.max_ttl),
         });
@@ -68,7 +71,7 @@ pub async fn add_database_role(
     operator.post(&format!("{mount}/config/{CONNECTION}"), connection(database, &["*"])).await?;
     let options = json!({
         "db_name": CONNECTION,
-        "creation_statements": creation_statements(None),
+        "creation_statements": CREATE_USER,
         "default_ttl": seconds(ttl.unwrap_or_default()),
         "max_ttl": seconds(max_ttl.unwrap_or_default()),
     });
@@ -105,10 +108,11 @@ fn username_template(mark: &str) -> String {
     )
 }
 
-fn creation_statements(grants: Option<&str>) -> String {
-    let made = r#"CREATE ROLE "{{name}}" WITH LOGIN PASSWORD '{{password}}' VALID UNTIL '{{expiration}}';"#;
-    let granted = grants.map(|grants| format!(" GRANT {grants} TO \"{{{{name}}}}\";"));
-    made.to_owned() + &granted.unwrap_or_default()
+/// The comment lets `lease-expiry` see which role's statements have made a user.
+fn creation_statements(role: &DatabaseRole) -> String {
+    let comment = format!("COMMENT ON ROLE \"{{{{name}}}}\" IS '{}';", role.name.replace('\'', "''"));
+    let granted = role.grants.as_ref().map(|grants| format!(" GRANT {grants} TO \"{{{{name}}}}\";"));
+    format!("{CREATE_USER} {comment}{}", granted.unwrap_or_default())
 }
 
 #[cfg(test)]
@@ -121,9 +125,10 @@ mod tests {
         assert!(
             template.starts_with("{{ printf \"v-%s-0a1b2c-%s-%s\"") && template.ends_with("truncate 63 }}")
         );
-        let statements = creation_statements(Some("SELECT ON ALL TABLES IN SCHEMA public"));
+        let grants = Some("SELECT ON ALL TABLES IN SCHEMA public".to_owned());
+        let statements = creation_statements(&DatabaseRole { name: "reader".into(), grants });
         assert!(statements.starts_with("CREATE ROLE \"{{name}}\" WITH LOGIN PASSWORD '{{password}}'"));
         assert!(statements.ends_with("GRANT SELECT ON ALL TABLES IN SCHEMA public TO \"{{name}}\";"));
-        assert!(creation_statements(None).ends_with("VALID UNTIL '{{expiration}}';"));
+        assert!(statements.contains("'{{expiration}}'; COMMENT ON ROLE \"{{name}}\" IS 'reader';"));
     }
 }

@@ -1,6 +1,7 @@
 //! Certificates and revocation lists (X.509), as libraries other than the server's read them.
 
 use rustls::pki_types::{CertificateDer, UnixTime};
+use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use webpki::{EndEntityCert, KeyUsage, anchor_from_trusted_cert};
@@ -75,6 +76,15 @@ impl RevocationList {
         let (_, authority) = parse_x509_certificate(authority).map_err(|error| error.to_string())?;
         list.verify_signature(authority.public_key()).map_err(|error| error.to_string())
     }
+}
+
+/// What a node said with OCSP about the certificates whose revocation was acknowledged.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct OcspResponses {
+    /// The serial numbers for which it did not return a signed status `revoked`.
+    pub not_revoked: Vec<String>,
+    /// How many certificates were not checked, because a request failed.
+    pub unchecked: u64,
 }
 
 /// DER puts a zero byte before a number that would otherwise be negative. The zero is not part of the serial

@@ -34,3 +34,12 @@ pub enum CredentialAction {
     Use,
     Revoke,
 }
+
+/// What a database says about a user that has logged in.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DatabaseUser {
+    /// The statements of a blueprint's role put the role's name here.
+    pub comment: String,
+    /// Whether it is a superuser, or may create roles or databases, replicate, or bypass row security.
+    pub is_administrator: bool,
+}

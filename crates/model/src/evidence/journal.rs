@@ -373,6 +373,11 @@ pub enum Event {
         node: NodeId,
         der: String,
     },
+    /// What the node said with OCSP, just before the event with its revocation list.
+    OcspAsked {
+        node: NodeId,
+        responses: crate::OcspResponses,
+    },
     /// The read-back is complete: every key with an acknowledged write was read.
     ReadBackDone {
         keys: u32,
@@ -426,6 +431,11 @@ pub enum Event {
         worked: Option<bool>,
         #[serde(default, skip_serializing_if = "String::is_empty")]
         said: String,
+    },
+    /// What the database said about the user of a login that worked.
+    DatabaseUserSeen {
+        subject: String,
+        user: crate::DatabaseUser,
     },
     /// The run's roles in the database have changed since the last look, which began at `previous_ms`.
     DatabaseRoles {

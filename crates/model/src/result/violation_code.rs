@@ -185,6 +185,8 @@ violation_codes! {
         DatabaseUserRemovedAfterLateRenewal = "database-user-removed-after-late-renewal",
         /// A database user still existed after its lease ended.
         DatabaseUserOutlivedLease = "database-user-outlived-lease",
+        /// A database user has the privileges of another role, or those of an administrator.
+        DatabaseUserWrongPrivileges = "database-user-wrong-privileges",
         /// The database has a user that no request can have created.
         DatabaseUserUnexplained = "database-user-unexplained",
         /// A user whose credentials no client received outlived its lease.
@@ -279,6 +281,8 @@ violation_codes! {
         CrlLacksRevocation = "crl-lacks-revocation",
         /// A certificate is listed as revoked although nobody requested that.
         CrlHasUnrequestedRevocation = "crl-has-unrequested-revocation",
+        /// A node's OCSP response for a revoked certificate has another status, or a wrong signature.
+        OcspLacksRevocation = "ocsp-lacks-revocation",
     }
     InvariantId::ServedThroughEveryNode.name() => {
         /// A node did not serve one kind of request while the cluster was at rest.
@@ -389,8 +393,10 @@ violation_codes! {
         CertificateWrongKey = "certificate-wrong-key",
         /// A list, subkeys or metadata had content that does not belong to the requested path.
         ForeignMetadataRead = "foreign-metadata-read",
-        /// A standby acknowledged the deletion or destruction of a version, and the leader still returns it.
+        /// The leader still returns a version whose deletion or destruction was acknowledged.
         DeletionIgnored = "deletion-ignored",
+        /// A standby acknowledged the undeletion of a version, and the leader still says that it is deleted.
+        UndeletionIgnored = "undeletion-ignored",
         /// A standby returned a version long after it was deleted or destroyed.
         DeletedVersionRead = "deleted-version-read",
     }
@@ -501,7 +507,8 @@ mod tests {
         foreign-value-read unwritten-value-read rejected-value-read wrong-version-read secret-missing
         empty-response login-role-changed setting-never-written
         denied-request-served login-wrong-policies login-wrong-ttl login-wrong-token certificate-wrong-key
-        foreign-metadata-read deletion-ignored deleted-version-read
+        foreign-metadata-read deletion-ignored deleted-version-read undeletion-ignored
+        ocsp-lacks-revocation database-user-wrong-privileges
         healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
 
     #[test]

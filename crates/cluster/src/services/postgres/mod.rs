@@ -21,8 +21,8 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 use tokio::sync::Mutex;
 use tokio_postgres::Config;
-use vaultquake_model::AttachPostgres;
 use vaultquake_model::error::Result;
+use vaultquake_model::{AttachPostgres, DatabaseUser};
 
 /// The documented names.
 const NAME: &str = "workflow_db";
@@ -163,7 +163,7 @@ impl Database {
 
     /// Runs a query with this URL.
     pub(super) async fn query_at(&self, address: SocketAddr) -> Result<()> {
-        match try_login(&self.url_at(address).parse().map_err(|error| reason(&error))?).await {
+        match try_login(&self.url_at(address).parse().map_err(|error| reason(&error))?).await.0 {
             Login::Worked => Ok(()),
             Login::Refused(reason) | Login::Unclear(reason) => Err(reason.into()),
         }
@@ -193,6 +193,11 @@ impl Database {
 
     /// Tries to log in with credentials that the server issued.
     pub async fn log_in(&self, username: &str, password: &str) -> Login {
+        self.log_in_and_look(username, password).await.0
+    }
+
+    /// The same, with the user's details if the login worked.
+    pub async fn log_in_and_look(&self, username: &str, password: &str) -> (Login, Option<DatabaseUser>) {
         let mut config = self.operator.clone();
         config.user(username).password(password);
         try_login(&config).await

@@ -5,10 +5,15 @@ use futures_util::future::BoxFuture;
 use std::time::Duration;
 use tokio::task::JoinHandle;
 use tokio_postgres::{Client, Config, NoTls};
+use vaultquake_model::DatabaseUser;
 use vaultquake_model::error::Result;
 
 const CONNECT_WITHIN: Duration = Duration::from_secs(3);
 const RESPONSE_WITHIN: Duration = Duration::from_secs(3);
+const ABOUT_THE_USER: &str = "\
+    SELECT coalesce(shobj_description(oid, 'pg_authid'), ''), \
+    rolsuper OR rolcreaterole OR rolcreatedb OR rolreplication OR rolbypassrls \
+    FROM pg_roles WHERE rolname = current_user";
 
 pub struct Session {
     client: Client,
@@ -67,21 +72,22 @@ pub(super) async fn connect(config: &Config) -> Result<(Client, JoinHandle<()>),
     Ok((client, spawn(async move { drop(connection.await) })))
 }
 
-/// Logs in and runs a query, because only a working session can run one. The box keeps the driver out of the
-/// crate `load`, which would take seconds to optimise it.
-pub(crate) fn try_login(config: &Config) -> BoxFuture<'_, Login> {
+/// Logs in and asks for the user's details, because only a working session can run a query. The box keeps the
+/// driver out of the crate `load`, which would take seconds to optimise it.
+pub(crate) fn try_login(config: &Config) -> BoxFuture<'_, (Login, Option<DatabaseUser>)> {
     Box::pin(log_in_and_query(config))
 }
 
-async fn log_in_and_query(config: &Config) -> Login {
+async fn log_in_and_query(config: &Config) -> (Login, Option<DatabaseUser>) {
     let tried = tokio::time::timeout(CONNECT_WITHIN + RESPONSE_WITHIN, async {
         let (client, connection) = connect(config).await?;
-        let answered = client.simple_query("SELECT 1").await;
+        let answered = client.query_typed_one(ABOUT_THE_USER, &[]).await;
         connection.abort();
-        answered.map(drop)
+        answered
+            .and_then(|row| Ok(DatabaseUser { comment: row.try_get(0)?, is_administrator: row.try_get(1)? }))
     });
-    match tried.await {
-        Ok(Ok(())) => Login::Worked,
+    let failure = match tried.await {
+        Ok(Ok(user)) => return (Login::Worked, Some(user)),
         Ok(Err(error)) => match error.code() {
             // Class 28: invalid authorization.
             Some(code) if code.code().starts_with("28") => {
@@ -90,5 +96,6 @@ async fn log_in_and_query(config: &Config) -> Login {
             _ => Login::Unclear(error.to_string()),
         },
         Err(_) => Login::Unclear("no answer in time".to_owned()),
-    }
+    };
+    (failure, None)
 }

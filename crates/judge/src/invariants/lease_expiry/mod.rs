@@ -19,6 +19,7 @@ mod conflicts;
 mod database_roles;
 mod grace;
 mod lease_bounds;
+mod privileges;
 #[cfg(test)]
 mod tests;
 
@@ -153,6 +154,7 @@ fn check_and_tally(facts: &Facts) -> (Checked, LeaseTally) {
     violations.extend(granted_too_long(facts, &operations));
     violations.extend(check_refusals(facts, &operations, &by_subject, &watch, &mut tally.by_clock));
     violations.extend(check_credentials(facts, &by_subject, &watch, &mut tally.by_clock));
+    violations.extend(privileges::wrong_privileges(facts));
     let (orphans, orphan_note) =
         check_orphans(facts, &operations, &leases, &watch, &grace, &mut tally.by_clock);
     violations.extend(orphans);

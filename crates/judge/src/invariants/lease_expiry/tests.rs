@@ -5,7 +5,10 @@ use super::*;
 use crate::invariants::testing::{operation, run_of};
 use vaultquake_model::record::SavedRun;
 use vaultquake_model::testing::*;
-use vaultquake_model::{Entry, FaultKind, Role, Route, Verdict};
+use vaultquake_model::{
+    DatabaseEngine, DatabaseRole, DatabaseUser, Engine, Entry, ErrorKind, FaultKind, Mount, Role, Route,
+    Verdict,
+};
 
 const LEASES: u64 = 12;
 
@@ -320,6 +323,49 @@ fn credentials_that_are_given_out_exist_and_work() {
     assert!(only(&built).contains("rejected the credentials"));
     let never_made = vec![op(Workload::DatabaseCreds, "readonly/v-app-1a2b3c-none", 4_000.0, Some(5))];
     assert!(only(&run(&fates(), never_made, quiet())).contains("never had such a user"));
+}
+
+#[test]
+fn a_renewal_that_loses_against_a_revocation_is_no_unexplained_error() {
+    let verdicts = |is_revoked: bool| {
+        let mut fates = fates();
+        let mut requests = Vec::new();
+        for (number, fate) in (0..3).zip(&mut fates) {
+            let at_ms = fate.asked + 2_000.0;
+            let renewal = op(Workload::DatabaseRenew, &subject(number), at_ms, None);
+            let error = Some(ErrorKind::Status);
+            requests.push(Operation { outcome: Outcome::Failed, error, status: Some(400), ..renewal });
+            if is_revoked {
+                requests.push(op(Workload::DatabaseRevoke, &subject(number), at_ms + 1.0, None));
+                fate.gone = Some(at_ms + 10.0);
+            }
+        }
+        let result =
+            crate::verdict::judge(&run(&fates, requests, quiet().load("database.renew", "any", 1.0)));
+        let declared: u64 = result.account.requests.iter().map(|it| it.declared).sum();
+        (declared, result.invariants.iter().find(|row| row.id == "lease-expiry").unwrap().verdict)
+    };
+    assert_eq!([verdicts(true), verdicts(false)], [(3, Verdict::Pass), (3, Verdict::Fail)]);
+}
+
+#[test]
+fn a_user_has_the_privileges_of_the_requested_role() {
+    let with_user = |comment: &str, is_administrator| {
+        let mut built = run(&fates(), vec![], quiet());
+        let roles = ["readonly", "admin"].map(|name| DatabaseRole { name: name.into(), grants: None }).into();
+        let ttl = Span::from_secs(5);
+        let engine = DatabaseEngine { connection: "app".into(), default_ttl: ttl, max_ttl: ttl, roles };
+        let mount = Mount { path: "database".into(), empty: false, engine: Engine::Database(engine) };
+        built.info.scenario.blueprint.mounts.insert(0, mount);
+        let user = DatabaseUser { comment: comment.into(), is_administrator };
+        let event = Event::DatabaseUserSeen { subject: subject(3), user };
+        built.journal.push(Entry { t_ms: 4e3, event });
+        built
+    };
+    assert_eq!(found(&with_user("readonly", false)).0, Verdict::Pass);
+    assert!(only(&with_user("", false)).contains("was not created by the statements of its role"));
+    assert!(only(&with_user("admin", false)).contains("has the privileges of the role `admin`"));
+    assert!(only(&with_user("readonly", true)).contains("has an administrator's privileges"));
 }
 
 #[test]

@@ -181,8 +181,10 @@ impl<'a> Compared<'a> {
             Some(held)
         };
         let values: Vec<_> = reads.iter().map(prepare).collect();
-        let disputed: Vec<_> =
-            reads.iter().map(|read| LazyCell::new(move || is_disputed(facts, read))).collect();
+        let disputed: Vec<_> = reads
+            .iter()
+            .map(|read| LazyCell::new(move || is_disputed(facts, read.node, read.entry.t_ms)))
+            .collect();
         // In a long run, most versions are so old that no node needs a look.
         let first_required = |read: &Read| match &read.held {
             Held::Versions(held) if held.others.is_empty() => held.first_required(),
@@ -449,12 +451,11 @@ pub(super) fn is_emptied(facts: &Facts, secret: &KeyHistory) -> bool {
 
 /// Whether another node also claimed to lead when this one was read. It may then be an old leader that has
 /// not noticed its successor, and missing versions prove nothing.
-fn is_disputed(facts: &Facts, read: &Read) -> bool {
-    let t_ms = read.entry.t_ms;
+pub(super) fn is_disputed(facts: &Facts, node: &str, t_ms: f64) -> bool {
     let claims =
         |track: &&RoleTrack| track.may_be_active().any(|(from_ms, to_ms)| (from_ms..=to_ms).contains(&t_ms));
     let claimants: Vec<_> = facts.roles.iter().filter(claims).map(|track| track.node.as_str()).collect();
-    claimants.len() > 1 && claimants.contains(&read.node)
+    claimants.len() > 1 && claimants.contains(&node)
 }
 
 enum WriteFate {

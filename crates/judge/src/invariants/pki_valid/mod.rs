@@ -3,7 +3,8 @@
 //! The harness verifies each certificate against the authority that it read before the load. Serial numbers
 //! must be unique, and names and lifetimes must be those that the role allows. At the end each node must
 //! serve a revocation list that the authority signed. The list must contain every acknowledged revocation,
-//! and none that nobody requested. A revocation with an unknown outcome may be on it or not.
+//! and none that nobody requested. A revocation with an unknown outcome may be on it or not. OCSP must report
+//! every acknowledged revocation too.
 //!
 //! A certificate is judged by the clock of the leader that issued it. The note says what that means for
 //! clients.
@@ -15,8 +16,8 @@ use base64::engine::general_purpose::STANDARD;
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 use vaultquake_model::{
-    Certificate, Engine, Event, InvariantId, NodeId, Operation, Outcome, Pki, RevocationList, Violation,
-    ViolationCode as Code, Workload,
+    Certificate, Engine, Event, InvariantId, NodeId, OcspResponses, Operation, Outcome, Pki, RevocationList,
+    Violation, ViolationCode as Code, Workload,
 };
 
 /// Fewer certificates say little about the effect of a fault.
@@ -36,6 +37,7 @@ struct CertificateFindings<'f> {
     authority: Option<Vec<u8>>,
     certificates: BTreeMap<&'f str, Vec<u8>>,
     lists: BTreeMap<&'f NodeId, Vec<u8>>,
+    ocsp: BTreeMap<&'f NodeId, &'f OcspResponses>,
 }
 
 impl<'f> CertificateFindings<'f> {
@@ -50,6 +52,9 @@ impl<'f> CertificateFindings<'f> {
                 }
                 Event::RevocationList { node, der } => {
                     found.lists.insert(node, bytes(der));
+                }
+                Event::OcspAsked { node, responses } => {
+                    found.ocsp.insert(node, responses);
                 }
                 _ => {}
             }
@@ -112,6 +117,9 @@ pub fn check(facts: &Facts) -> Checked {
     for (node, der) in &found.lists {
         revocations.compare(node, der, authority, &mut violations);
     }
+    violations.extend(found.ocsp.iter().flat_map(|(node, responses)| revocations.denied_by(node, responses)));
+    let without_ocsp = found.ocsp.iter().filter(|(_, responses)| responses.unchecked > 0);
+    let without_ocsp: Vec<&str> = without_ocsp.map(|(node, _)| node.as_str()).collect();
 
     let silent: Vec<&str> = facts
         .running_at_end()
@@ -129,6 +137,7 @@ pub fn check(facts: &Facts) -> Checked {
         ),
         when(unseen > 0, format!("{unseen} acknowledged certificates are not in the journal")),
         when(!silent.is_empty(), format!("no list of revoked certificates from {}", silent.join(", "))),
+        when(!without_ocsp.is_empty(), format!("OCSP requests to {} failed", without_ocsp.join(", "))),
         when_too_few(facts, InvariantId::PkiValid.name(), revoked == 0, "no revocation was acknowledged"),
     ];
     Checked::new(checked, uncertainties, violations).noted([
@@ -233,6 +242,18 @@ impl<'f> Revocations<'f> {
                 .map(|(serial, _)| serial)
                 .collect(),
         }
+    }
+
+    fn denied_by(&self, node: &NodeId, responses: &OcspResponses) -> Vec<Violation> {
+        let denied = |serial: &String| {
+            let evidence = vec![line(self.acknowledged.get(serial.as_str())?)];
+            let summary = format!(
+                "the revocation of {serial} was acknowledged, but the OCSP response of {node} does not \
+                 confirm it"
+            );
+            Some(violation(Code::OcspLacksRevocation, summary, evidence))
+        };
+        responses.not_revoked.iter().filter_map(denied).collect()
     }
 
     fn compare(&self, node: &NodeId, der: &[u8], authority: &[u8], violations: &mut Vec<Violation>) {

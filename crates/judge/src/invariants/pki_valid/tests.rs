@@ -209,6 +209,20 @@ fn fails_when_a_list_lacks_a_revocation_or_has_one_too_many() {
 }
 
 #[test]
+fn ocsp_must_confirm_every_acknowledged_revocation() {
+    let with_ocsp = |not_revoked, unchecked| {
+        let mut run = Run::new();
+        let responses = OcspResponses { not_revoked, unchecked };
+        run.note(Event::OcspAsked { node: node("n3"), responses });
+        run
+    };
+    assert_eq!(verdict(check, &with_ocsp(vec![], 0).saved).0, Verdict::Pass);
+    with_ocsp(vec![serial(2)], 0).fails_with("7a:02 was acknowledged, but the OCSP response of n3");
+    let (unclear, found) = verdict(check, &with_ocsp(vec![], 1).saved);
+    assert!(unclear == Verdict::Inconclusive && found.note.contains("OCSP requests to n3"), "{found:?}");
+}
+
+#[test]
 fn inconclusive_when_something_was_not_seen() {
     let without = |is_left_out: fn(&Event) -> bool| {
         let mut run = Run::new();

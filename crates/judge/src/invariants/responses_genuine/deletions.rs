@@ -4,13 +4,28 @@
 //! may return the version until the deletion has reached it. And it acknowledges a deletion without
 //! forwarding it if its own, perhaps old, data has nothing to delete. Neither explains anything once the
 //! standby has had time to catch up, or has shown that it has the version.
+//!
+//! The read-back at the end of the run also judges the deletions that no read followed.
 
 use super::absence::{data_replaced_ms, keeps_role, track_of};
 use super::flaw::Flaw;
 use crate::facts::{DEFAULT_LIMIT_MS, ELECTION_MS, Facts, KeyOp, RoleTrack};
 use crate::history::KeyHistory;
+use crate::invariants::no_lost_writes::{RETAINED_VERSIONS, is_disputed};
+use crate::invariants::{line, line_at, violation};
 use std::collections::BTreeMap;
-use vaultquake_model::{NodeId, Outcome, Workload};
+use vaultquake_model::{Event, NodeId, Outcome, Violation, ViolationCode as Code, Workload};
+
+/// A version that was the newest acknowledged one when a deletion was sent, and that nobody undeleted.
+pub struct DeletedVersion {
+    key: u32,
+    number: u64,
+    /// The place of the deletion in the history.
+    deletion: u32,
+    /// Whether the next version was written only after the deletion, which therefore cannot have hit that
+    /// one.
+    is_followed: bool,
+}
 
 #[derive(Default)]
 struct Version<'f> {
@@ -23,7 +38,8 @@ struct Version<'f> {
     may_be_undeleted: bool,
 }
 
-pub fn judge(facts: &Facts, secret: &KeyHistory, mut take: impl FnMut(u32, Flaw)) {
+/// Returns the deleted versions that are new enough to be still stored.
+pub fn judge(facts: &Facts, secret: &KeyHistory, mut take: impl FnMut(u32, Flaw)) -> Vec<DeletedVersion> {
     let versions = versions(facts, secret);
     let replaced_ms = data_replaced_ms(facts);
     secret.each(|read| {
@@ -44,6 +60,35 @@ pub fn judge(facts: &Facts, secret: &KeyHistory, mut take: impl FnMut(u32, Flaw)
             take(read.at, flaw);
         }
     });
+    let deleted = |(&number, version): (&u64, &Version)| {
+        let deletion = version.deletion.filter(|_deletion| !version.may_be_undeleted)?;
+        let next_write = versions.get(&(number + 1)).and_then(|next| next.write);
+        let is_followed = next_write.is_some_and(|write| write.sent_us > deletion.done_us);
+        Some(DeletedVersion { key: secret.key, number, deletion: deletion.at, is_followed })
+    };
+    versions.iter().rev().take(RETAINED_VERSIONS as usize).filter_map(deleted).collect()
+}
+
+/// The deleted versions that the read-back could read.
+pub fn left_at_the_end(facts: &Facts, deleted: Vec<DeletedVersion>) -> Vec<Violation> {
+    let deleted: BTreeMap<_, _> = deleted.into_iter().map(|it| ((it.key, it.number), it)).collect();
+    let replaced_ms = data_replaced_ms(facts);
+    let mut violations = Vec::new();
+    for entry in facts.run.journal.iter().filter(|entry| entry.t_ms < replaced_ms) {
+        let Event::ReadBack { key, node, current, versions, .. } = &entry.event else { continue };
+        for version in versions.iter().filter_map(|(number, _)| deleted.get(&(*key, *number))) {
+            let DeletedVersion { number, deletion, is_followed, .. } = *version;
+            if (is_followed || *current == Some(number)) && !is_disputed(facts, node.as_str(), entry.t_ms) {
+                let summary = format!(
+                    "version {number} of key {key} can be read at the end of the run, although its deletion \
+                     was acknowledged"
+                );
+                let evidence = vec![line_at(facts, deletion), line(entry)];
+                violations.push(violation(Code::DeletionIgnored, summary, evidence));
+            }
+        }
+    }
+    violations
 }
 
 fn has_value(op: &KeyOp) -> bool {

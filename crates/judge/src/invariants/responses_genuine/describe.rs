@@ -44,6 +44,12 @@ pub fn flaw(facts: &Facts, at: u32, flaw: Flaw) -> Violation {
                 format!("version {found} after a {}{} had been acknowledged", removal.op, through(&removal));
             (Code::DeletionIgnored, returned, Some(deletion))
         }
+        Flaw::UndeletionIgnored { undeletion } => {
+            let through = through(&facts.operation(undeletion));
+            let returned =
+                format!("version {found} as deleted after a kv2.undelete{through} had been acknowledged");
+            (Code::UndeletionIgnored, returned, Some(undeletion))
+        }
         Flaw::Deleted { deletion } => {
             let removal = facts.operation(deletion);
             let later_s = (read.sent_ms() - removal.done_ms()) / 1e3;

@@ -11,7 +11,7 @@ pub enum Judgement {
     Wrong(Flaw),
 }
 
-/// What is wrong with a response. `write`, `proof` and `deletion` are places in the history.
+/// What is wrong with a response. `write`, `proof`, `deletion` and `undeletion` are places in the history.
 #[derive(Clone, Copy)]
 pub enum Flaw {
     Unwritten,
@@ -44,6 +44,10 @@ pub enum Flaw {
     DeletionIgnored {
         deletion: u32,
     },
+    /// The leader says that the version is deleted although a standby acknowledged its undeletion.
+    UndeletionIgnored {
+        undeletion: u32,
+    },
     /// A standby has the version long after its deletion.
     Deleted {
         deletion: u32,
@@ -59,6 +63,7 @@ impl Flaw {
                 | Self::VersionTooHigh { .. }
                 | Self::DeletedUnasked
                 | Self::DeletionIgnored { .. }
+                | Self::UndeletionIgnored { .. }
                 | Self::Deleted { .. }
         )
     }

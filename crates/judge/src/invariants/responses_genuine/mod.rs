@@ -7,7 +7,8 @@
 //! * `values`: a value must come from a write to the same key that was not rejected, and have its version.
 //! * `versions`: a version or a deletion must have been requested before it was returned.
 //! * `absence`: a secret must not be missing on a node that is known to have it.
-//! * `deletions`: a version must not be returned for long after its deletion.
+//! * `deletions`: a version must not be returned for long after its deletion, or be left at the end.
+//! * `undeletions`: a version must not stay deleted after its undeletion.
 //! * `recorded`: the history has no tokens, keys, lists or values of clients. The load compares those itself,
 //!   and writes each mismatch to the journal.
 
@@ -20,6 +21,7 @@ mod recorded;
 mod tests;
 #[cfg(test)]
 mod tests_of_recorded;
+mod undeletions;
 mod values;
 mod versions;
 
@@ -59,6 +61,7 @@ pub(super) struct ResponseFindings {
     flaws: First<u32, Flaw>,
     /// The values that no request sent to the key in which they were found, by the place of the read.
     unwritten: First<u32, u64>,
+    deleted: Vec<deletions::DeletedVersion>,
 }
 
 impl ResponseFindings {
@@ -88,7 +91,8 @@ impl ResponseFindings {
         }
         if was_removed {
             // These reads are counted already.
-            deletions::judge(facts, secret, |at, flaw| self.flaws.push(at, flaw));
+            self.deleted.extend(deletions::judge(facts, secret, |at, flaw| self.flaws.push(at, flaw)));
+            undeletions::judge(facts, secret, |at, flaw| self.flaws.push(at, flaw));
         }
     }
 
@@ -103,8 +107,10 @@ impl ResponseFindings {
         }
     }
 
-    fn merge(self, other: Self) -> Self {
+    fn merge(mut self, other: Self) -> Self {
+        self.deleted.extend(other.deleted);
         Self {
+            deleted: self.deleted,
             checked: self.checked + other.checked,
             repeated: self.repeated + other.repeated,
             possibly_early: self.possibly_early + other.possibly_early,
@@ -115,7 +121,7 @@ impl ResponseFindings {
 }
 
 pub(super) fn conclude(facts: &Facts, found: Vec<ResponseFindings>) -> Checked {
-    let ResponseFindings { checked, repeated, possibly_early, flaws, unwritten } =
+    let ResponseFindings { checked, repeated, possibly_early, flaws, unwritten, deleted } =
         found.into_iter().fold(ResponseFindings::default(), ResponseFindings::merge);
     let (mut flaws, mut omitted) = flaws.finish();
     let (unwritten, omitted_unwritten) = unwritten.finish();
@@ -139,6 +145,9 @@ pub(super) fn conclude(facts: &Facts, found: Vec<ResponseFindings>) -> Checked {
 
     let of_history = flaws.into_iter().map(|(at, flaw)| describe::flaw(facts, at, flaw));
     let mut violations: Vec<Violation> = of_history.collect();
+    if incomplete.is_none() {
+        violations.extend(deletions::left_at_the_end(facts, deleted));
+    }
     let recorded = recorded::judge(facts);
     let checked =
         checked + checked_by_load(facts).max(recorded.violations.len() as u64 + recorded.after_a_change);

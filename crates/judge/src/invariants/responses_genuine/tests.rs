@@ -235,3 +235,37 @@ fn a_standby_returns_a_deleted_version_only_until_it_has_caught_up() {
     };
     assert_genuine(&with_event(read_at(6_200), 150.0, pause));
 }
+
+#[test]
+fn a_deletion_that_no_read_follows_is_judged_by_the_read_back() {
+    let ending_with = |later: &[Operation], readable: &[u64]| {
+        let versions = readable.iter().map(|number| (*number, String::new())).collect();
+        let current = Some(later.iter().filter_map(|op| op.version).fold(2, u64::max));
+        let read_back = Event::ReadBack { key: 7, node: node("n1"), current, versions, others: vec![] };
+        with_event(run(&[&[read(2, 100, 101), deletion(200)], later].concat()), 900.0, read_back)
+    };
+    let expected = "version 2 of key 7 can be read at the end";
+    assert_genuine(&ending_with(&[], &[1]));
+    assert_wrong(&ending_with(&[], &[1, 2]), ViolationCode::DeletionIgnored, expected);
+    assert_wrong(&ending_with(&[write(3, 300, 310)], &[1, 2, 3]), ViolationCode::DeletionIgnored, expected);
+    assert_genuine(&ending_with(&[write(3, 190, 210)], &[1, 2]));
+    assert_genuine(&ending_with(&[undeletion(300)], &[1, 2]));
+}
+
+fn undeletion(sent_ms: u64) -> Operation {
+    standby(Operation { op: Workload::Kv2Undelete, version: Some(2), ..deletion(sent_ms) })
+}
+
+#[test]
+fn an_undeletion_through_a_standby_takes_effect_unless_another_removal_can_have_followed() {
+    let with = |more: &[Operation]| run(&[&[deletion(100), read_deleted(2, 400, 401)], more].concat());
+    let expected = "version 2 as deleted after a kv2.undelete through n2";
+    assert_wrong(&with(&[undeletion(200)]), ViolationCode::UndeletionIgnored, expected);
+    assert_wrong(&with(&[undeletion(200), deletion(500)]), ViolationCode::UndeletionIgnored, expected);
+    assert_genuine(&with(&[Operation { version: Some(2), ..unanswered(undeletion(200)) }]));
+    assert_genuine(&with(&[undeletion(400)]));
+    let destruction = Operation { op: Workload::Kv2Destroy, ..undeletion(150) };
+    for removal in [deletion(199), deletion(400), unanswered(deletion(150)), destruction] {
+        assert_genuine(&with(&[undeletion(200), removal]));
+    }
+}
