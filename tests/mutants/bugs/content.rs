@@ -80,6 +80,28 @@ pub async fn standby_ignores_deletion(asked: Asked, ctx: Arc<State>) -> Answer {
     ctx.forward(&asked).await
 }
 
+pub async fn standby_ignores_undeletion(asked: Asked, ctx: Arc<State>) -> Answer {
+    if asked.kind == Kind::Undelete { Some(no_content()) } else { ctx.forward(&asked).await }
+}
+
+/// A client that may only read gets a user that may write.
+pub async fn user_of_other_role(asked: Asked, ctx: Arc<State>) -> Answer {
+    let is_hit = asked.kind == Kind::Creds && asked.path.ends_with("/reader") && ctx.is_first("a reader");
+    let path = if is_hit { asked.path.replace("/reader", "/writer") } else { asked.path.clone() };
+    ctx.forward(&asked.at(&path)).await
+}
+
+/// The question ends with the serial number, so the node answers it for a certificate that is not revoked.
+pub async fn ocsp_of_other_certificate(mut asked: Asked, ctx: Arc<State>) -> Answer {
+    if asked.path.ends_with("-pki/ocsp")
+        && asked.node == ctx.culprit()
+        && let Some((last, rest)) = asked.body.split_last()
+    {
+        asked.body = [rest, &[!last]].concat().into();
+    }
+    ctx.forward(&asked).await
+}
+
 pub async fn first_password_wrong(asked: Asked, ctx: Arc<State>) -> Answer {
     let is_hit = asked.kind == Kind::Creds && ctx.is_first("a password");
     one_in(1, &asked, &ctx, is_hit, |body| body["data"]["password"] = json!("another")).await

@@ -1,6 +1,6 @@
 //! Mutants whose responses have the usual status and the wrong content.
 
-use super::{AUDIT, GENUINE, LEASES, Mutant};
+use super::{AUDIT, GENUINE, LEASES, Mutant, PKI};
 use crate::bugs::{content, legal};
 
 pub const MUTANTS: &[Mutant] = &[
@@ -69,6 +69,31 @@ pub const MUTANTS: &[Mutant] = &[
         "One standby acknowledges deletions and does not forward them.",
         [GENUINE],
         [AUDIT]
+    ),
+    mutant!("clean-undeleted-on-standbys", "undeleted-on-standbys", legal::clean, "Nothing.", [], []),
+    mutant!(
+        "standbys-ignore-undeletion",
+        "undeleted-on-standbys",
+        content::standby_ignores_undeletion,
+        "Standbys acknowledge undeletions and do not forward them.",
+        [GENUINE],
+        [AUDIT]
+    ),
+    mutant!(
+        "user-of-other-role",
+        "leased",
+        content::user_of_other_role,
+        "One request for the credentials of a reader gets those of a writer.",
+        [LEASES],
+        []
+    ),
+    mutant!(
+        "ocsp-of-other-certificate",
+        "engines",
+        content::ocsp_of_other_certificate,
+        "One standby answers OCSP requests with the status of another certificate.",
+        [PKI],
+        []
     ),
     mutant!(
         "one-password-wrong",

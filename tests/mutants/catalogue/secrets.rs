@@ -186,7 +186,7 @@ pub const MUTANTS: &[Mutant] = &[
         removals::delete_lost,
         "Deletions are acknowledged but not done.",
         [ORDER],
-        [AUDIT]
+        [AUDIT, GENUINE]
     ),
     mutant!(
         "undelete-lost",
