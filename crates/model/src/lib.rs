@@ -80,6 +80,7 @@ pub use result::night::*;
 pub use result::run_account::*;
 pub use result::sites::*;
 pub use result::upgrade_steps::*;
+pub use result::version_cost::*;
 pub use result::violation_code::*;
 pub use result::*;
 pub use server_duration::server_duration_s;

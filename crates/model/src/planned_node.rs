@@ -18,11 +18,22 @@ pub struct PlannedNode {
     /// The address of its API inside its own container.
     #[serde(default)]
     pub local_address: Option<String>,
+    /// `None` unless the files show how its certificate is verified.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub trust: Option<NodeTrust>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_non_voter: bool,
     /// Whether `--ready` has found the new version on it.
     #[serde(skip)]
     pub is_upgraded: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct NodeTrust {
+    /// Its path on the node.
+    pub ca_file: String,
+    /// A name that the node's certificate is for.
+    pub name: String,
 }
 
 const UNKNOWN_STORE: &str = "DATA_FOLDER";
@@ -38,6 +49,7 @@ impl PlannedNode {
             has_retry_join: false,
             service: None,
             local_address: None,
+            trust: None,
             is_non_voter: false,
             is_upgraded: false,
         }

@@ -17,13 +17,15 @@ pub const COLUMNS: [(&str, Shape); 7] = [
     ("Served in the pause after", Number),
 ];
 
-/// Whether the new version needs more than the old one.
-pub fn usage(result: &RunResult) -> Option<&str> {
-    Some(&result.growth()?.versions.as_ref()?.summary)
+/// How the new version compares with the old one.
+pub fn usage(result: &RunResult) -> Option<String> {
+    let cost = result.version_cost().map(|cost| format!("{}.", cost.in_words()));
+    let memory = result.growth().and_then(|growth| Some(growth.versions.as_ref()?.summary.clone()));
+    [cost, memory].into_iter().flatten().reduce(|cost, memory| format!("{cost} {memory}"))
 }
 
 fn word(rehearsal: &Rehearsal) -> &'static str {
-    if rehearsal.go { "GO" } else { "NO-GO" }
+    if rehearsal.go { "GO for the servers only" } else { "NO-GO" }
 }
 
 /// What a GO leaves open, such as `1 of 9 invariants is undecided: no-leak`. Empty for a NO-GO.
@@ -59,7 +61,8 @@ pub fn headline(result: &RunResult, rehearsal: &Rehearsal) -> String {
 
 pub fn meaning(rehearsal: &Rehearsal) -> &'static str {
     if rehearsal.go {
-        "The rows that decide the verdict found nothing against the upgrade."
+        "All required checks passed. This run covers only the servers, and not the commands, mounts, sidecars \
+         and balancers of your platform. `vaultquake rehearse` tests those."
     } else {
         "This rehearsal does not show that the upgrade is safe: see the reasons above."
     }

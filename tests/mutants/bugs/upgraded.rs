@@ -3,6 +3,7 @@
 use crate::request::Asked;
 use crate::state::{Answer, State, body, refused};
 use std::sync::Arc;
+use std::time::Duration;
 
 /// Whether the node is upgraded, according to its own answers through the proxy.
 fn is_upgraded(node: usize, ctx: &State) -> bool {
@@ -52,6 +53,15 @@ pub async fn slow_to_come_back(asked: Asked, ctx: Arc<State>) -> Answer {
     };
     if asked.is_write() && back.is_some_and(|since| since.as_millis() < 300) {
         return Some(refused(503, "not yet"));
+    }
+    response
+}
+
+/// An upgraded node needs 200 ms more for each request of the load.
+pub async fn slower(asked: Asked, ctx: Arc<State>) -> Answer {
+    let response = passed_on(&asked, &ctx).await;
+    if asked.is_load() && is_upgraded(asked.node, &ctx) {
+        tokio::time::sleep(Duration::from_millis(200)).await;
     }
     response
 }

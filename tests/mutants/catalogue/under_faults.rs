@@ -53,6 +53,14 @@ pub const MUTANTS: &[Mutant] = &[
         []
     ),
     mutant!(
+        "upgraded-is-slower",
+        "upgraded",
+        upgraded::slower,
+        "Each upgraded node needs 200 ms more for a request.",
+        ["no-slowdown"],
+        []
+    ),
+    mutant!(
         "cut-off-acknowledges",
         "cut-off",
         under_faults::acknowledged_while_cut_off,

@@ -28,7 +28,9 @@ impl Facts<'_> {
 
 pub(super) fn shared_cores(run: &SavedRun) -> Option<u32> {
     let info = &run.info;
-    if info.backend_kind().owns_nodes() && info.machine.cores > 0 { Some(info.machine.cores) } else { None }
+    // The only twin that a run attaches to is the copy of a Compose project.
+    let is_here = info.backend_kind().owns_nodes() || info.scenario.deployment.twin.is_some();
+    if is_here && info.machine.cores > 0 { Some(info.machine.cores) } else { None }
 }
 
 /// The average number of cores that processes other than the servers and the harness used.

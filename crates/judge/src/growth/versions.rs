@@ -91,7 +91,7 @@ fn summary(rows: &[VersionUsageRow]) -> String {
     };
     if more.is_empty() {
         format!(
-            "The new version was not seen to need more for the same load: {}.{unseen}",
+            "The new version was not seen to need more memory or goroutines for the same load: {}.{unseen}",
             listed(rows.iter().collect())
         )
     } else {

@@ -36,6 +36,7 @@ mod no_ack_window;
 mod no_leak;
 mod no_lost_writes;
 mod no_plaintext;
+mod no_slowdown;
 mod node_agreement;
 mod of_secrets;
 mod pki_valid;
@@ -187,6 +188,7 @@ checkers! {
     AppHidesCredentials => hides_credentials,
     ErrorsExplained => errors_explained,
     ClusterStable => cluster_stable,
+    NoSlowdown => no_slowdown,
 }
 
 /// A violation of this invariant fails every run, whatever the scenario tests.
@@ -249,6 +251,8 @@ pub(crate) fn add_metrics(id: InvariantId, facts: &Facts, row: &mut InvariantRow
         }
     } else if id == InvariantId::NoLeak {
         no_leak::complete(facts, row);
+    } else if id == InvariantId::NoSlowdown {
+        no_slowdown::complete(facts, row);
     }
 }
 

@@ -316,6 +316,13 @@ criteria! {
         meaning: "every election and every node that goes down is explained by a fault, or the scenario \
                   declares it",
     }
+    NoSlowdown {
+        id: "no-slowdown",
+        title: "The new version is not slower",
+        meaning: "under the same load, the new version needs less than twice the CPU time for each request, \
+                  and its reads take less than three times as long",
+        applies: Applies::When(|scenario, _| scenario.replaces_versions()),
+    }
 }
 
 /// Unless the scenario expects it, the snapshots of its actions are restored if the load writes secrets and a

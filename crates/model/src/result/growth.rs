@@ -97,4 +97,9 @@ impl RunResult {
     pub fn growth(&self) -> Option<&Growth> {
         self.invariants.iter().find_map(|row| row.metrics.as_ref()?.growth.as_deref())
     }
+
+    /// `None` unless the run has compared two versions.
+    pub fn version_cost(&self) -> Option<crate::VersionCost> {
+        self.invariants.iter().find_map(|row| row.metrics.as_ref()?.version_cost)
+    }
 }

@@ -12,6 +12,7 @@ pub(crate) mod night;
 pub(crate) mod run_account;
 pub(crate) mod sites;
 pub(crate) mod upgrade_steps;
+pub(crate) mod version_cost;
 pub(crate) mod violation_code;
 mod violation_outcome;
 
@@ -173,6 +174,9 @@ pub struct InvariantMetrics {
     /// For `no-leak`: what each node used over time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub growth: Option<Box<crate::Growth>>,
+    /// For `no-slowdown`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub version_cost: Option<crate::VersionCost>,
     /// For `incidents-alerted`: each incident, and each time that an alert fired.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alerts: Option<Box<crate::AlertCoverage>>,

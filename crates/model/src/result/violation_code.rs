@@ -410,6 +410,10 @@ violation_codes! {
         /// A node was unreachable or sealed, although no fault affected it.
         UnexplainedNodeDown = "unexplained-node-down",
     }
+    InvariantId::NoSlowdown.name() => {
+        /// The new version needs twice the CPU time for each request, or three times the latency.
+        SlowerVersion = "slower-version",
+    }
     ACTIONS_ROW => {
         /// An action got another status than the scenario expects.
         ActionWrongStatus = "action-wrong-status",
@@ -509,7 +513,7 @@ mod tests {
         denied-request-served login-wrong-policies login-wrong-ttl login-wrong-token certificate-wrong-key
         foreign-metadata-read deletion-ignored deleted-version-read undeletion-ignored
         ocsp-lacks-revocation database-user-wrong-privileges
-        healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak";
+        healthy-while-sealed memory-leak goroutine-leak open-file-leak disk-leak lease-leak slower-version";
 
     #[test]
     fn the_codes_are_the_released_ones_and_none_is_used_twice() {

@@ -1,0 +1,79 @@
+//! What a request cost before and after an upgrade, under the same load.
+
+use serde::{Deserialize, Serialize};
+
+/// Other work on a shared machine can add a half to the CPU time of one version, so only a doubling is clear.
+const CPU_FACTOR: f64 = 2.0;
+/// The scheduler, the disk and the network move the latency further.
+const LATENCY_FACTOR: f64 = 3.0;
+const LATENCY_RISE_MIN_MS: f64 = 20.0;
+
+/// What could not be measured is `None`.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct RequestCost {
+    /// The CPU time of all servers, divided by the number of requests.
+    pub cpu_ms: Option<f64>,
+    /// The median latency of reads.
+    pub read_ms: Option<f64>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct VersionCost {
+    pub old: RequestCost,
+    pub new: RequestCost,
+    /// Whether other programs may have delayed the new version. Its latency then proves nothing.
+    pub was_machine_busy: bool,
+}
+
+impl VersionCost {
+    fn cpu_ms(&self) -> Option<(f64, f64)> {
+        self.old.cpu_ms.zip(self.new.cpu_ms)
+    }
+
+    fn read_ms(&self) -> Option<(f64, f64)> {
+        self.old.read_ms.zip(self.new.read_ms)
+    }
+
+    /// How many of the two figures can be compared.
+    pub fn compared(&self) -> u64 {
+        u64::from(self.cpu_ms().is_some()) + u64::from(self.read_ms().is_some() && !self.was_machine_busy)
+    }
+
+    pub fn is_slower(&self) -> bool {
+        let needs_more_cpu = self.cpu_ms().is_some_and(|(old, new)| new >= CPU_FACTOR * old);
+        let responds_later = self
+            .read_ms()
+            .is_some_and(|(old, new)| new >= LATENCY_FACTOR * old && new - old >= LATENCY_RISE_MIN_MS);
+        needs_more_cpu || responds_later && !self.was_machine_busy
+    }
+
+    /// Without a full stop, such as `CPU time for each request went from 2.1 ms to 2.2 ms, and …`.
+    pub fn in_words(&self) -> String {
+        let change = |what: &str, figures: Option<(f64, f64)>| match figures {
+            Some((old, new)) => format!("{what} went from {old:.1} ms to {new:.1} ms"),
+            None => format!("{what} was not measured"),
+        };
+        let busy = if self.was_machine_busy && self.read_ms().is_some() { " on a busy machine" } else { "" };
+        format!(
+            "{}, and {}{busy}",
+            change("CPU time for each request", self.cpu_ms()),
+            change("the median latency of reads", self.read_ms())
+        )
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_clear_rise_is_a_slowdown() {
+        let is_slower = |cpu_ms, read_ms, was_machine_busy| {
+            let old = RequestCost { cpu_ms: Some(2.0), read_ms: Some(3.0) };
+            VersionCost { old, new: RequestCost { cpu_ms, read_ms }, was_machine_busy }.is_slower()
+        };
+        assert!(!is_slower(Some(3.5), Some(22.0), false) && !is_slower(None, None, false));
+        assert!(is_slower(Some(4.0), Some(3.0), true), "a busy machine adds no CPU time");
+        assert!(is_slower(None, Some(23.0), false) && !is_slower(None, Some(23.0), true));
+    }
+}
