@@ -134,7 +134,10 @@ fn members(samples: &[Value]) -> Vec<Member> {
         let id = text(&gauge["Labels"]["node_id"]).unwrap_or_default();
         health.entry(id).or_insert(Some(is_healthy)).take_if(|earlier| *earlier != is_healthy);
     }
-    health.into_iter().map(|(id, is_alive)| Member { id, votes: true, is_alive, version: None }).collect()
+    health
+        .into_iter()
+        .map(|(id, is_alive)| Member { id, votes: true, is_alive, version: None, address: None })
+        .collect()
 }
 
 #[cfg(test)]

@@ -47,6 +47,7 @@ impl Lists {
             votes: true,
             is_alive: Some(true),
             version: text(&node["version"]),
+            address: None,
         });
         let mut lists = vec![(RAFT, configured.collect::<Vec<_>>()), (AUTOPILOT, watched.collect())];
         if !is_raft {
@@ -84,7 +85,8 @@ impl Lists {
             }
             None => running.map(|_| true),
         };
-        Member { id, votes, is_alive, version: text(&running.unwrap_or(state)["version"]) }
+        let version = text(&running.unwrap_or(state)["version"]);
+        Member { id, votes, is_alive, version, address: text(&server["address"]) }
     }
 
     fn name(&self, node: &Value) -> String {

@@ -8,7 +8,7 @@ use crate::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use vaultquake_rehearsal_model::platform::Platform;
+use vaultquake_rehearsal_model::platform::{HelmInstall, Platform};
 
 #[derive(Clone)]
 pub struct Deployed {
@@ -25,6 +25,7 @@ pub struct Deployed {
     /// `None` for machines with systemd.
     pub platform: Option<Platform>,
     pub images: Vec<ServerImage>,
+    pub helm_install: Option<HelmInstall>,
     /// The fields that its platform does not change in place.
     pub immutable_fields: BTreeMap<crate::ImmutableField, Located<String>>,
     /// The storage, the seal and `configuration` follow from `configurations` if they are left unknown.
@@ -66,6 +67,7 @@ impl Deployed {
             is_on_kubernetes: false,
             platform: None,
             images: Vec::new(),
+            helm_install: None,
             immutable_fields: BTreeMap::new(),
             facts: Facts::default(),
             configurations: Vec::new(),

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use vaultquake_model::{FileDifference, ServerConfig, Span};
 use vaultquake_rehearsal_model::UpgradeMethod;
-use vaultquake_rehearsal_model::platform::Platform;
+use vaultquake_rehearsal_model::platform::{HelmInstall, Platform};
 
 #[derive(Clone)]
 pub struct Deployment {
@@ -28,6 +28,8 @@ pub struct Deployment {
     pub platform: Platform,
     /// One for each service or workload with servers.
     pub images: Vec<crate::ServerImage>,
+    /// Present for a release of an official chart whose values are all among the files.
+    pub helm_install: Option<HelmInstall>,
     /// The fields that its platform does not change in place.
     pub immutable_fields: BTreeMap<crate::ImmutableField, Located<String>>,
     /// Only [`crate::survey_upgraded`] looks for them.

@@ -16,7 +16,6 @@ pub struct ServerImage {
     pub(crate) sets_capability: bool,
     /// Whether a command of the team's runs before the entrypoint of the makers, or in its place.
     pub(crate) has_own_start: bool,
-    pub(crate) names_user: bool,
 }
 
 impl ServerImage {
@@ -30,12 +29,6 @@ impl ServerImage {
         let (repository, _) = repository_and_tag(&self.name);
         let mut parts = repository.rsplit('/').skip(1);
         self.product().is_some() && matches!(parts.next(), None | Some("hashicorp" | "openbao" | "library"))
-    }
-
-    /// `None` also if its tag has no version.
-    pub(crate) fn release(&self) -> Option<Release> {
-        let of_image = crate::release::of_image(&self.name)?;
-        Release::newest_patch(of_image.product, &of_image.version?)
     }
 
     /// Why the image with this tag does not start, or the one in the files if none is given.

@@ -14,6 +14,8 @@ pub enum ImmutableField {
 pub enum HazardScope {
     NewNodes,
     WayBack,
+    /// The rollback too, but a copy with a substitute for the seal cannot show it.
+    Seal,
     /// What the cluster holds, which a snapshot shows for certain.
     Data,
 }

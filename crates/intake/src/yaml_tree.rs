@@ -331,13 +331,8 @@ impl Node {
         self.text(path)?.parse().ok()
     }
 
-    /// Helm and Ansible read YAML 1.1, which has more words for it.
     pub fn flag(&self, path: &str) -> Option<bool> {
-        match self.text(path)?.to_ascii_lowercase().as_str() {
-            "true" | "yes" | "on" => Some(true),
-            "false" | "no" | "off" => Some(false),
-            _ => None,
-        }
+        flag(self.text(path)?)
     }
 
     pub fn is_on(&self, path: &str) -> bool {
@@ -378,12 +373,42 @@ impl Node {
 
     /// With every scalar as a string.
     pub fn to_json(&self) -> serde_json::Value {
+        self.json_with(|source| source.text.as_str().into())
+    }
+
+    /// With the booleans and numbers that Helm and `kubectl` would read.
+    pub fn to_typed_json(&self) -> serde_json::Value {
+        self.json_with(|source| {
+            let text = source.text.as_str();
+            let octal = text.strip_prefix('0').and_then(|digits| u64::from_str_radix(digits, 8).ok());
+            match flag(text) {
+                _ if source.is_quoted || text.contains('\n') => text.into(),
+                Some(flag) => flag.into(),
+                None => {
+                    octal.map(Into::into).or(text.parse().ok()).map_or(text.into(), serde_json::Value::Number)
+                }
+            }
+        })
+    }
+
+    fn json_with(&self, scalar: fn(&Source) -> serde_json::Value) -> serde_json::Value {
         match &self.value {
             Value::Null => serde_json::Value::Null,
-            Value::Text(source) => source.text.as_str().into(),
-            Value::List(items) => items.iter().map(Self::to_json).collect(),
-            Value::Map(entries) => entries.iter().map(|(key, node)| (key.clone(), node.to_json())).collect(),
+            Value::Text(source) => scalar(source),
+            Value::List(items) => items.iter().map(|item| item.json_with(scalar)).collect(),
+            Value::Map(entries) => {
+                entries.iter().map(|(key, node)| (key.clone(), node.json_with(scalar))).collect()
+            }
         }
+    }
+}
+
+/// Helm and Ansible read YAML 1.1, which has more words for it.
+fn flag(text: &str) -> Option<bool> {
+    match text.to_ascii_lowercase().as_str() {
+        "true" | "yes" | "on" => Some(true),
+        "false" | "no" | "off" => Some(false),
+        _ => None,
     }
 }
 

@@ -4,7 +4,7 @@ use crate::Harm;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OnUpgrade {
-    /// Neither the upgrade nor the way back makes it matter more.
+    /// Neither the upgrade nor the rollback makes it matter more.
     Unrelated,
     /// The rehearsal shows its effect, or looks for it in the cluster's record.
     Rehearsed,

@@ -116,6 +116,38 @@ impl Twin {
         Ok(())
     }
 
+    /// Whether nothing shows for certain which product the cluster runs.
+    pub fn has_guessed_product(&self) -> bool {
+        self.origins.as_ref().is_some_and(|origins| origins.server.has_guessed_product())
+    }
+
+    /// Lets the load go to the nodes if it cannot take the team's route, and returns why it cannot.
+    pub fn take_untested_route(&mut self) -> Option<String> {
+        self.untested_route.take()
+    }
+
+    /// For what a copy of the team's platform leaves to test: the servers, their options and their data.
+    pub fn with_servers_alone(self) -> Self {
+        let spec = ClusterSpec { balancer: None, sites: None, is_rewritten: true, ..self.spec };
+        Self { spec, ..self }
+    }
+
+    /// For runs on a copy of the team's platform, which has the real files and balancer: only their targets
+    /// and the shape of their cluster are left.
+    pub fn for_copied_platform(self) -> Self {
+        let ClusterSpec { server, twin, voters, timing, promises, promised_failover, .. } = self.spec;
+        let spec = ClusterSpec {
+            server,
+            twin,
+            voters,
+            timing,
+            promises,
+            promised_failover,
+            ..ClusterSpec::default()
+        };
+        Self { spec, ..Self::default() }
+    }
+
     /// An upgrade begins only once the dead voters are back.
     pub fn with_all_voters_alive(mut self) -> Self {
         self.spec.voters.iter_mut().for_each(|voters| voters.dead = 0);

@@ -13,6 +13,8 @@ pub struct TeamServer {
     version: Option<Claim<String>>,
     guessed_version: Option<String>,
     is_enterprise: bool,
+    /// Whether its version or its edition leaves no other product.
+    is_only_of_vault: bool,
 }
 
 /// A part of the twin's provenance.
@@ -27,14 +29,18 @@ impl TeamServer {
         let is_enterprise = version
             .as_ref()
             .map_or(facts.is_enterprise(), |claim| enterprise_edition(&claim.value).is_some());
-        let mut server = Self { product: facts.product.clone(), version, guessed_version, is_enterprise };
-        let is_only_of_vault =
-            is_enterprise || server.number().is_some_and(|number| number.starts_with("1."));
-        if is_only_of_vault && !server.product.is_known() {
-            server.product =
-                Fact::guessed(Product::Vault, "OpenBao began with version 2, and has one edition");
-        }
-        server
+        let number = version.as_ref().map(|claim| &claim.value).or(guessed_version.as_ref());
+        let is_only_of_vault = is_enterprise || number.is_some_and(|number| number.starts_with("1."));
+        let product = if is_only_of_vault && !facts.product.is_known() {
+            Fact::guessed(Product::Vault, "OpenBao began with version 2, and has one edition")
+        } else {
+            facts.product.clone()
+        };
+        Self { product, version, guessed_version, is_enterprise, is_only_of_vault }
+    }
+
+    pub fn has_guessed_product(&self) -> bool {
+        !self.product.is_known() && !self.is_only_of_vault
     }
 
     pub fn number(&self) -> Option<&String> {

@@ -46,6 +46,7 @@ pub(crate) fn deployment(balancer: &Source, (old, new): (&str, &str)) -> Deploym
         is_example: false,
         is_on_kubernetes: false,
         platform: vaultquake_rehearsal_model::platform::Platform::Machines { unit: None },
+        helm_install: None,
         images: Vec::new(),
         immutable_fields: Default::default(),
         upgrade_hazards: Vec::new(),

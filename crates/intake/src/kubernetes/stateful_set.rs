@@ -3,25 +3,22 @@
 use super::objects::{POD, is_unevaluated, kind, name, namespace};
 use crate::deployed::Deployed;
 use crate::platform::literal_name;
+use crate::shell::file_name;
 use crate::yaml_tree::Node;
 use crate::{ImmutableField, Located, ServerImage};
 use vaultquake_rehearsal_model::platform::{Applier, Platform, StatefulSet};
 
 pub fn add(workload: &Node, container: &Node, deployed: &mut Deployed) {
     let image = container.text("image").unwrap_or_default();
-    deployed.images = vec![ServerImage {
-        name: image.to_owned(),
-        location: container.location_of("image"),
-        is_built: false,
-        has_ipc_lock: container.mentions("IPC_LOCK") || container.is_on("securityContext.privileged"),
-        has_memlock_limit: false,
-        sets_capability: container.get("command").is_none() && !container.mentions("SKIP_SETCAP"),
-        has_own_start: container.get("command").is_some(),
-        names_user: [Some(container), workload.at(POD)]
-            .into_iter()
-            .flatten()
-            .any(|part| part.at("securityContext.runAsUser").is_some()),
-    }];
+    let pod = |list: &str| workload.list(&format!("{POD}.{list}"));
+    let runs_program = |other: &&Node| {
+        let words = ["command", "args"].iter().filter_map(|key| other.get(key)).map(Node::plain_text);
+        let words = words.collect::<Vec<_>>().join(" ");
+        !std::ptr::eq(*other, container)
+            && words.split_whitespace().any(|word| matches!(file_name(word), "vault" | "bao"))
+    };
+    let others = pod("initContainers").iter().chain(pod("containers")).filter(runs_program);
+    deployed.images = [container].into_iter().chain(others).map(image_of).collect();
     if kind(workload) != "StatefulSet" {
         deployed.platform = Some(Platform::Other(deployed.by.to_owned()));
         return;
@@ -43,6 +40,18 @@ pub fn add(workload: &Node, container: &Node, deployed: &mut Deployed) {
     deployed.operations.notes.claims_deleted_when_scaled =
         retention.filter(|policy| policy.as_text() == Some("Delete")).map(|policy| policy.location.clone());
     add_immutable_fields(workload, deployed);
+}
+
+fn image_of(container: &Node) -> ServerImage {
+    ServerImage {
+        name: container.text("image").unwrap_or_default().to_owned(),
+        location: container.location_of("image"),
+        is_built: false,
+        has_ipc_lock: container.mentions("IPC_LOCK") || container.is_on("securityContext.privileged"),
+        has_memlock_limit: false,
+        sets_capability: container.get("command").is_none() && !container.mentions("SKIP_SETCAP"),
+        has_own_start: container.get("command").is_some(),
+    }
 }
 
 fn add_immutable_fields(workload: &Node, deployed: &mut Deployed) {

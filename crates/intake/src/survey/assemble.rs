@@ -44,8 +44,8 @@ pub fn assemble(
     context: Context,
 ) -> Result<Deployment, InputError> {
     if let Some(record) = context.record {
-        let of_files =
-            with_facts(name.clone(), cluster.clone(), files.clone(), Context { record: None, ..context })?;
+        let today = Context { record: None, upgraded_to: None, ..context };
+        let of_files = with_facts(name.clone(), cluster.clone(), files.clone(), today)?;
         cluster.deployed.operations.details.disagreements = from_cluster::disagreements(record, &of_files);
         from_cluster::complete(record, &mut cluster.deployed);
     }
@@ -191,6 +191,7 @@ fn begin(name: String, deployed: Deployed, facts: Facts, nodes: &[Node]) -> Depl
     Deployment {
         platform: deployed.platform.unwrap_or(without_reader),
         images: deployed.images,
+        helm_install: deployed.helm_install,
         immutable_fields: deployed.immutable_fields,
         version_in_files: Fact::Unknown,
         upgrade_hazards: Vec::new(),

@@ -1,13 +1,11 @@
-//! What does no harm while the nodes run, and breaks their restart or the way back. A rehearsal on processes
+//! What does no harm while the nodes run, and breaks their restart or the rollback. A rehearsal on processes
 //! cannot show it.
 
 use crate::server::Node;
 use crate::tree::has_extension;
-use crate::{AuditDevice, Code, Deployment, FileRole, HazardScope, Located, Tree, UpgradeHazard};
-use std::path::Path;
+use crate::{Code, Deployment, FileRole, HazardScope, Tree, UpgradeHazard};
 use vaultquake_configcheck::{Address, Release};
 use vaultquake_model::Product;
-use vaultquake_rehearsal_model::UpgradeMethod;
 
 /// Their commands can run before each start of a server.
 const STARTING_FILES: [FileRole; 6] = [
@@ -19,9 +17,6 @@ const STARTING_FILES: [FileRole; 6] = [
     FileRole::KubernetesObjects,
 ];
 
-/// The server's user may write to these on every machine that has its package.
-const FOLDERS_OF_PACKAGES: [&str; 6] =
-    ["/dev", "/tmp", "/opt/vault", "/opt/vault/data", "/opt/openbao", "/opt/openbao/data"];
 /// The engines and auth methods of Vault that OpenBao has only as plugins, or not at all.
 const NOT_IN_OPENBAO: [&str; 9] =
     ["ad", "aws", "azure", "consul", "gcp", "github", "nomad", "okta", "terraform"];
@@ -36,12 +31,10 @@ pub fn hazards(
     let all = [
         forced_recovery(deployment, tree),
         address_of_pod(deployment, nodes),
-        start_as_root(deployment, release),
         labels(deployment),
         claims_deleted(deployment),
         self_initialisation(nodes),
         own_seal(deployment, nodes),
-        audit_folder(deployment, tree),
         missing_engine(nodes, tree, release),
     ];
     all.into_iter().flatten().collect()
@@ -89,28 +82,6 @@ fn address_of_pod(deployment: &Deployment, nodes: &[Node]) -> Option<UpgradeHaza
     })
 }
 
-fn start_as_root(deployment: &Deployment, release: &Release) -> Option<UpgradeHazard> {
-    let is_unprivileged =
-        |it: &Release| it.is_since(Product::Vault, [2, 0, 0]) || it.has_image_without_mlock();
-    let image = deployment.images.iter().find(|image| {
-        let is_root_today =
-            image.release().is_some_and(|it| it.product == Product::Vault && !is_unprivileged(&it));
-        image.has_own_start && !image.names_user && is_root_today
-    })?;
-    if !is_unprivileged(release) {
-        return None;
-    }
-    Some(UpgradeHazard {
-        name: "user of the image",
-        is_certain: false,
-        scope: HazardScope::NewNodes,
-        what: "Your own start command runs as root today, and the new image runs it as `vault`. It may then fail, or \
-               find a store that belongs to root (hashicorp/vault#31919; read, not run).",
-        advice: "Name the user that it needs, with `user` in Compose or `runAsUser` in Kubernetes.",
-        location: image.location.clone(),
-    })
-}
-
 /// The rule reports it only if the files show a client of that service.
 fn labels(deployment: &Deployment) -> Option<UpgradeHazard> {
     if deployment.findings_of(Code::LabelsOfTheOtherProduct).next().is_some() {
@@ -133,7 +104,7 @@ fn claims_deleted(deployment: &Deployment) -> Option<UpgradeHazard> {
         name: "whenScaled",
         is_certain: true,
         scope: HazardScope::WayBack,
-        what: "The way back would delete every store, because the StatefulSet deletes the claims of pods that are \
+        what: "The rollback would delete every store, because the StatefulSet deletes the claims of pods that are \
                scaled away.",
         advice: "Set `persistentVolumeClaimRetentionPolicy.whenScaled` to `Retain` first.",
         location: deployment.operations.notes.claims_deleted_when_scaled.clone()?,
@@ -147,7 +118,7 @@ fn self_initialisation(nodes: &[Node]) -> Option<UpgradeHazard> {
         name: "initialize",
         is_certain: true,
         scope: HazardScope::WayBack,
-        what: "The way back would fail, because with an `initialize` stanza each empty node founds a cluster of its own.",
+        what: "The rollback would fail, because with an `initialize` stanza each empty node founds a cluster of its own.",
         advice: "Remove the stanza first. A cluster that has been initialised does not need it.",
         location: node.location_of("initialize").unwrap_or(node.storage.location.clone()),
     })
@@ -170,37 +141,11 @@ fn own_seal(deployment: &Deployment, nodes: &[Node]) -> Option<UpgradeHazard> {
     Some(UpgradeHazard {
         name: "address of the seal",
         is_certain,
-        scope: HazardScope::WayBack,
+        scope: HazardScope::Seal,
         what: "The address of the transit seal seems to lead to this very cluster. Once all nodes have stopped, as on \
-               the way back, none can be unsealed again.",
+               the rollback, none can be unsealed again.",
         advice: "Migrate to a seal outside the cluster first. Accept this if the address leads to another one.",
         location: nodes[0].seal_location()?,
-    })
-}
-
-/// A standby opens no audit device, so a new machine looks healthy until it leads.
-fn audit_folder(deployment: &Deployment, tree: &Tree) -> Option<UpgradeHazard> {
-    if deployment.upgrade_method() != UpgradeMethod::Replacement {
-        return None;
-    }
-    let scripts = deployment.files.iter().filter(|file| file.taken_for == FileRole::BootScript);
-    let scripts: Vec<_> = scripts.filter_map(|file| tree.get(&file.path)).collect();
-    let is_never_made = |device: &&Located<AuditDevice>| {
-        let AuditDevice::File(path) = &device.value else { return false };
-        let folder = path.parent().and_then(Path::to_str).unwrap_or_default();
-        path.is_absolute()
-            && !FOLDERS_OF_PACKAGES.contains(&folder)
-            && !scripts.is_empty()
-            && scripts.iter().all(|script| !script.text.contains(folder))
-    };
-    Some(UpgradeHazard {
-        name: "folder of the audit log",
-        is_certain: false,
-        scope: HazardScope::NewNodes,
-        what: "No boot script makes the folder of this audit log. A new machine without it joins, and serves nothing \
-               once it leads.",
-        advice: "Make the folder in the boot script, or accept this if the machines' image has it.",
-        location: deployment.facts.audit.value()?.iter().find(is_never_made)?.location.clone(),
     })
 }
 

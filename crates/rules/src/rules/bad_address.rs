@@ -4,7 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::Outage,
-    on_upgrade: OnUpgrade::Bars,
+    on_upgrade: OnUpgrade::BarsAlways,
     summary: "An address has a wrong scheme, host or port.",
     explanation: "Other nodes cannot reach `0.0.0.0` or a loopback address, and a join needs the port of \
                   the API.",

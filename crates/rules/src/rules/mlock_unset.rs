@@ -4,7 +4,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::DoesNotStart,
-    on_upgrade: OnUpgrade::Rehearsed,
+    on_upgrade: OnUpgrade::Bars,
     summary: "Raft is used without `disable_mlock`.",
     explanation: "Vault requires that option since 1.20.",
     example: "storage \"raft\" { path = \"/opt/vault/data\" }",

@@ -73,6 +73,9 @@ pub struct Member {
     pub votes: bool,
     pub is_alive: Option<bool>,
     pub version: Option<String>,
+    /// The address at which Raft looks for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub address: Option<String>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]

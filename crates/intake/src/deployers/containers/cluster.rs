@@ -68,6 +68,10 @@ fn platform(members: &[&ContainerServer], others: &[&Container], stack: &Stack) 
         files: stack.compose_files.clone(),
         services: members.iter().map(|server| server.container.names[0].clone()).collect(),
         balancers: balancers.map(|balancer| balancer.names[0].clone()).collect(),
+        sidecars: others
+            .iter()
+            .filter_map(|other| Some((other.names[0].clone(), other.network_of.clone()?)))
+            .collect(),
         builds_image: members.iter().any(|server| server.image().is_built),
     })
 }

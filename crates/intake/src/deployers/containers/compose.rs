@@ -110,7 +110,8 @@ fn container(name: &str, service: &Node, is_swarm: bool, project: &Project, tree
     let mut container = with_image(name, service, project, tree);
     container.runs_as_root =
         matches!(service.text("user").and_then(|user| user.split(':').next()), Some("root" | "0"));
-    container.names_user = service.get("user").is_some();
+    container.network_of =
+        service.text("network_mode").and_then(|mode| mode.strip_prefix("service:")).map(str::to_owned);
     let words = |node: &Node| {
         node.as_text().map_or_else(|| node.items().iter().map(Node::plain_text).collect(), split)
     };

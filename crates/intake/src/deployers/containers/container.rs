@@ -47,7 +47,8 @@ pub struct Container {
     pub labels: Vec<Located<String>>,
     /// Whether it replaces the user of its image by root.
     pub runs_as_root: bool,
-    pub names_user: bool,
+    /// The service whose network it shares.
+    pub network_of: Option<String>,
     /// Whether it sets its own limit for locked memory.
     pub has_memlock_limit: bool,
     /// Whether Docker or Consul checks its health.
@@ -83,7 +84,7 @@ impl Container {
             labels: Vec::new(),
             has_health_check: false,
             runs_as_root: false,
-            names_user: false,
+            network_of: None,
             has_memlock_limit: false,
             files: Vec::new(),
             uncertainty: None,

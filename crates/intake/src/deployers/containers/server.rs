@@ -201,7 +201,6 @@ impl<'c> ContainerServer<'c> {
             sets_capability,
             has_own_start: image.entrypoint != [ENTRYPOINT]
                 || image.command.first().is_some_and(|word| !["server", "vault"].contains(&&**word)),
-            names_user: self.container.names_user,
         }
     }
 

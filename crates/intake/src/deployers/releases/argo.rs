@@ -34,7 +34,10 @@ pub fn application(application: &Object, files: &ReleaseFiles) -> Option<Bundle>
         .names
         .splice(..0, [application.name()].into_iter().chain(spec.text("destination.name")).map(Into::into));
     origin.command = format!("argocd app manifests {}", application.name().replace(ELLIPSIS, "NAME"));
+    let is_synced =
+        matches!(origin.applier, Some(Applier::ArgoCd { syncs_itself: true, .. } | Applier::Flux { .. }));
     origin.applier = Some(Applier::ArgoCd {
+        unsynced_file: if is_synced { None } else { Some(application.node.location.file.clone()) },
         application: literal_name(application.name()),
         namespace: application.namespace().and_then(literal_name),
         syncs_itself: spec.at("syncPolicy.automated").is_some_and(|sync| sync.flag("enabled") != Some(false)),

@@ -9,7 +9,7 @@ use crate::deployed::Deployed;
 use crate::kubernetes::{self, HelmRelease};
 use crate::yaml_tree::Node;
 use crate::{Code, Configuration, Fact, Facts, FileRole, Harm, Source, operations};
-use vaultquake_rehearsal_model::platform::{Applier, Platform, StatefulSet};
+use vaultquake_rehearsal_model::platform::{Applier, HelmInstall, Platform, StatefulSet};
 
 pub fn deployed(server: &HelmServer, found: &FoundReleases, files: &ReleaseFiles) -> Deployed {
     let origin = &server.origin;
@@ -105,6 +105,18 @@ pub fn deployed(server: &HelmServer, found: &FoundReleases, files: &ReleaseFiles
     deployed.environment.clone_from(&server.environment);
     if let Some(Platform::Kubernetes(set)) = &mut deployed.platform {
         add_applier(server, set);
+    }
+    if let Some(release) = release.filter(|release| release.hidden.is_none() && origin.gaps.is_empty()) {
+        let mut values = base.cloned().unwrap_or_else(|| Node::empty_map(&origin.location));
+        values.merge(release.values.clone());
+        let is_mounted = |object: &&Node| matches!(super::files::kind(object), "Secret" | "ConfigMap");
+        deployed.helm_install = Some(HelmInstall {
+            product: release.product,
+            chart_version: release.version.known().cloned(),
+            name: server.name.clone(),
+            values: values.to_typed_json(),
+            objects: all.iter().filter(is_mounted).map(Node::to_typed_json).collect(),
+        });
     }
     deployed
 }
