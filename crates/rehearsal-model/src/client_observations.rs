@@ -4,7 +4,7 @@
 use crate::{Aborted, ChangeFacts, ClientName, KmsOpening};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{ConfigChange, Effect, Gate, UsedExcuse, VersionUsage};
+use vaultquake_model::{ConfigChange, Effect, Gate, UsedExcuse, VersionCost, VersionUsage};
 
 /// What a rehearsal saw beside [`crate::CopyFacts`].
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -28,6 +28,8 @@ pub struct RehearsalFacts {
     pub config_changes: Option<Vec<ConfigChange>>,
     /// What both versions used under the load; `None` if no node was upgraded under it.
     pub usage: Option<VersionUsage>,
+    /// What a request cost on each version in the run under load.
+    pub cost: Option<VersionCost>,
     /// What the cluster's record has against an upgrade, each with the name that accepts it.
     pub obstacles: Vec<(String, crate::CopyFinding)>,
     /// The cluster had made-up data, so no inventories and no requests were compared.

@@ -1,9 +1,12 @@
 //! The plan of an upgrade: the steps that ran, with the names of the team's nodes.
 
 use crate::platform::{Platform, VersionLines};
-use crate::{FileFingerprints, SettingFingerprints};
+use crate::{CopyFinding, FileFingerprints, SettingFingerprints};
 use serde::{Deserialize, Serialize};
-use vaultquake_model::{BalancerHandling, PlannedNode, RestartTrial, Rollback, RollbackMethod, Span};
+use std::collections::BTreeMap;
+use vaultquake_model::{
+    BalancerHandling, PlannedNode, RestartTrial, Rollback, RollbackMethod, Span, VersionCost,
+};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -91,6 +94,9 @@ pub struct Procedure {
     /// How the first node was taken back.
     pub undo: Option<NodeTurn>,
     pub rollbacks: Vec<Rollback>,
+    /// What the steps took on a copy of the platform, by their titles.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub step_ms: BTreeMap<String, f64>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -119,6 +125,12 @@ pub struct UpgradePlan {
     pub procedure: Procedure,
     /// The route of the team's clients comes first.
     pub outages: Vec<RouteOutage>,
+    /// `None` in a plan from before platforms were run.
+    #[serde(default)]
+    pub proof: Option<Proof>,
+    /// How the new version compares with the old one.
+    #[serde(default)]
+    pub cost: Option<VersionCost>,
     /// These are written from `cluster` and `procedure`.
     pub instructions: Instructions,
 }
@@ -138,6 +150,12 @@ pub struct Instructions {
     /// See [`Self::leader_step`].
     #[serde(default)]
     pub leader_step: Option<usize>,
+    /// The number of the step that upgrades or adds the first node.
+    #[serde(default)]
+    pub first_node_step: usize,
+    /// The number of the step that proves that the upgraded nodes can lead. A single node has none.
+    #[serde(default)]
+    pub proof_step: Option<usize>,
     /// Takes nodes back while the old version leads.
     pub undo: Option<PlanStep>,
     /// The ways back after it that worked.
@@ -154,6 +172,12 @@ pub struct Instructions {
 }
 
 impl Instructions {
+    /// The steps of the upgrade and of every rollback.
+    pub fn all_steps(&mut self) -> impl Iterator<Item = &mut PlanStep> {
+        let rollbacks = self.rollbacks.iter_mut().flat_map(|(_, steps)| steps);
+        self.steps.iter_mut().chain(&mut self.undo).chain(rollbacks)
+    }
+
     /// The number of the step in which the new version begins to lead.
     pub fn leader_step(&self) -> usize {
         self.leader_step.unwrap_or(self.steps.len())
@@ -186,4 +210,52 @@ pub struct PlanCommand {
     pub line: String,
     /// Whether the rehearsal sent the requests that it sends.
     pub was_run: bool,
+}
+
+/// What shows that the steps of a plan work on the team's platform.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Proof {
+    /// The steps ran on a copy of the platform.
+    Platform(PlatformTrial),
+    /// A step of the plan tests the upgraded nodes before the leader is touched.
+    OnTheDay {
+        /// Why the platform was not run, as a sentence.
+        why: String,
+    },
+}
+
+/// The steps of a plan and its rollback, as they ran on a copy of the platform.
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+pub struct PlatformTrial {
+    /// Such as `your Compose project`.
+    pub platform: String,
+    /// Sentences on how the copy differed from the files.
+    pub differences: Vec<String>,
+    /// Whether every step of the upgrade and of the rollback printed `DONE`.
+    pub is_complete: bool,
+    /// Whether the cluster's own seal was used.
+    pub has_own_seal: bool,
+    /// Each with the name that accepts it.
+    pub findings: Vec<(String, CopyFinding)>,
+    pub procedure: Procedure,
+    pub outages: Vec<RouteOutage>,
+    pub cost: Option<VersionCost>,
+    /// The acknowledged writes that were looked for afterwards.
+    pub writes: u64,
+}
+
+impl Proof {
+    /// Whether a trial has ended early, with a finding that says why.
+    pub fn has_failed(&self) -> bool {
+        matches!(self, Self::Platform(trial) if !trial.is_complete)
+    }
+
+    /// The trial, if it ran to its end.
+    pub fn complete_trial(&self) -> Option<&PlatformTrial> {
+        match self {
+            Self::Platform(trial) if trial.is_complete => Some(trial),
+            _ => None,
+        }
+    }
 }

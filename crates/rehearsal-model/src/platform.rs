@@ -3,7 +3,10 @@
 //! `None` stands for a name that the files do not tell. A plan has a variable for it.
 
 use serde::{Deserialize, Serialize};
+use serde_json::Value;
+use std::collections::BTreeMap;
 use std::path::PathBuf;
+use vaultquake_model::Product;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
@@ -27,6 +30,9 @@ pub struct ComposeProject {
     pub services: Vec<String>,
     /// The services that pass the requests of clients on to them.
     pub balancers: Vec<String>,
+    /// The services that share the network of another service, each with that service.
+    #[serde(default)]
+    pub sidecars: BTreeMap<String, String>,
     pub builds_image: bool,
 }
 
@@ -57,6 +63,9 @@ pub enum Applier {
         application: Option<String>,
         namespace: Option<String>,
         syncs_itself: bool,
+        /// The file of the Application, unless a controller applies it after each commit.
+        #[serde(default)]
+        unsynced_file: Option<PathBuf>,
     },
     /// `kind` is `helmrelease` or `kustomization`.
     Flux {
@@ -73,6 +82,24 @@ pub struct HelmRelease {
     pub namespace: Option<String>,
     /// The name of the chart, and the URL of its repository.
     pub chart: Option<(String, String)>,
+}
+
+/// What it takes to install a release of an official chart again. It can contain secrets, so it is never
+/// stored or printed.
+#[derive(Clone)]
+pub struct HelmInstall {
+    pub product: Product,
+    pub chart_version: Option<String>,
+    pub name: String,
+    pub values: Value,
+    /// The Secrets and ConfigMaps among the files.
+    pub objects: Vec<Value>,
+}
+
+impl std::fmt::Debug for HelmInstall {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter) -> std::fmt::Result {
+        formatter.debug_struct("HelmInstall").field("name", &self.name).finish_non_exhaustive()
+    }
 }
 
 /// An auto scaling group of AWS that Terraform manages.

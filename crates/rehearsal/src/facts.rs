@@ -16,8 +16,8 @@ use vaultquake_model::{
 };
 use vaultquake_policy::{Observation, SafetyViolation, decide, safety_violations};
 use vaultquake_rehearsal_model::{
-    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, PlannedCluster, RehearsalFacts, SnapshotFacts,
-    StageLogs, UpgradePlan,
+    Aborted, Cause, CopyFacts, CopyLoad, CopyStage, CopyStep, PlannedCluster, Proof, RehearsalFacts,
+    SnapshotFacts, StageLogs, UpgradePlan,
 };
 
 /// The judged run that has upgraded the copy under load.
@@ -104,7 +104,12 @@ fn add_sources(seen: &mut RehearsalFacts, run: &RunPlan, rehearsal: &Rehearsal) 
     seen.obstacles.clone_from(&rehearsal.obstacles);
     let settings = std::mem::take(&mut seen.settings);
     let cluster = rehearsal.cluster.clone().map(|cluster| PlannedCluster { settings, ..cluster });
-    seen.plan = cluster.map(|cluster| UpgradePlan { cluster, ..UpgradePlan::default() });
+    let proof = rehearsal.proof.clone();
+    if let Some(Proof::Platform(_)) = proof {
+        // The copy of the platform ran the files as they are.
+        seen.config_changes = Some(Vec::new());
+    }
+    seen.plan = cluster.map(|cluster| UpgradePlan { cluster, proof, ..UpgradePlan::default() });
 }
 
 fn add_run(
@@ -134,6 +139,7 @@ fn add_run(
         load.said = format!("The old version had this defect before the upgrade began: {}", load.said);
     }
     seen.usage = result.growth().and_then(|growth| growth.versions.clone());
+    seen.cost = result.version_cost();
     if let Some((plan, saved)) = seen.plan.as_mut().zip(saved) {
         plan::add_what_ran(plan, result, saved);
     }

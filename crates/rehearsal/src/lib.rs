@@ -38,6 +38,8 @@ pub mod sandbox;
 
 pub mod copy;
 
+pub mod platform_snapshot;
+
 pub mod inventory;
 
 pub mod sides;

@@ -323,7 +323,7 @@ fn the_headline_names_what_a_pass_leaves_out() {
         "a violation of isolation (not part of the verdict)",
         "transit.encrypt stopped for 40",
         "and 1,200 more could not be checked",
-        "rehearsal: GO, but isolation violated;",
+        "rehearsal: GO for the servers only, but isolation violated;",
         "no-leak; no step replaced the leader",
     ] {
         assert!(text.contains(expected), "{expected}: {text}");

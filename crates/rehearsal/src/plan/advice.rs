@@ -4,6 +4,12 @@ use super::platforms::{Commands, Setting};
 
 pub fn untried(setting: &Setting, commands: &dyn Commands) -> Vec<String> {
     let mut sentences = commands.untried();
+    if setting.skips_verification() {
+        sentences.push(
+            "Your files do not name the CA of the nodes, so the commands inside their containers do not verify TLS."
+                .to_owned(),
+        );
+    }
     if setting.cluster.is_enterprise {
         sentences.push(
             "The step for Vault Enterprise follows HashiCorp's guide, and was never run on it.".to_owned(),
@@ -16,7 +22,7 @@ pub fn mishaps(commands: &dyn Commands, has_undo: bool) -> Vec<(String, String)>
     let while_old_leads = if has_undo {
         "While the old version leads, you can also take the upgraded nodes back with step U1."
     } else {
-        "You can also take the way back by the snapshot."
+        "You can also roll back with the snapshot."
     };
     let remaining =
         "`vaultquake rehearse --ready FOLDER`, with the folder of this page, writes the steps that remain.";
@@ -31,7 +37,7 @@ pub fn mishaps(commands: &dyn Commands, has_undo: bool) -> Vec<(String, String)>
         (
             "An upgraded node has taken the lead",
             "Go forward: the steps that remain still work, and the second snapshot keeps the first. Take no single \
-             node back, because the old version must not follow a new leader. Only the way back by the snapshot \
+             node back, because the old version must not follow a new leader. Only the rollback with the snapshot \
              remains."
                 .to_owned(),
         ),
@@ -43,7 +49,7 @@ pub fn mishaps(commands: &dyn Commands, has_undo: bool) -> Vec<(String, String)>
                 commands.log()
             ),
         ),
-        ("No node leads", "Unseal the nodes that run. If that elects none, take the way back by the snapshot.".to_owned()),
+        ("No node leads", "Unseal the nodes that run. If that elects none, roll back with the snapshot.".to_owned()),
         ("The shell is lost", "Paste steps 1 and 2 into a new one, in the same folder.".to_owned()),
     ];
     mishaps.into_iter().map(|(mishap, action)| (mishap.to_owned(), action)).collect()

@@ -1,10 +1,11 @@
-//! The steps that turn stopped, empty nodes into the cluster of a snapshot. The way back of an upgrade and
+//! The steps that turn stopped, empty nodes into the cluster of a snapshot. The rollback of an upgrade and
 //! the runbook of a restore share them.
 
-use super::platforms::{Commands, Node, Setting, Side, tell_haproxy};
+use super::platforms::{Commands, Node, Setting, Side, haproxy_functions};
 use super::script::{Script, function, printed_done};
 use vaultquake_model::{counted, shell_quote};
 use vaultquake_rehearsal_model::PlanStep;
+use vaultquake_rehearsal_model::platform::Platform;
 
 /// A large snapshot takes minutes to load.
 const LOADS_S: u64 = 900;
@@ -43,7 +44,7 @@ impl Restore<'_> {
             functions.push(OPEN_NAMESPACE.to_owned());
         }
         if cluster.admin_socket.is_some() {
-            functions.push(tell_haproxy(&self.commands.haproxy_socket(self.setting)));
+            functions.extend(haproxy_functions(&self.commands.haproxy_socket(self.setting)));
         }
         functions
     }
@@ -55,7 +56,10 @@ impl Restore<'_> {
         let patience = if has_retry_join { 20 } else { 0 };
         let ca = if setting.may_use_tls() {
             let meaning = "The file with the CA of the nodes, where their program runs";
-            format!(" -leader-ca-cert=@{}", setting.variables.word("CA_FILE", meaning))
+            let is_on_node = matches!(setting.platform, Platform::Compose(_) | Platform::Kubernetes(_));
+            let known = setting.nodes[0].planned.trust.as_ref().map(|trust| &*trust.ca_file);
+            let known = if is_on_node { known } else { None };
+            format!(" -leader-ca-cert=@{}", setting.variables.known_or(known, "CA_FILE", meaning))
         } else {
             String::new()
         };
@@ -73,17 +77,19 @@ impl Restore<'_> {
         format!("join_to {target} {} && unseal {target}", self.commands.peer_address(leader))
     }
 
-    /// What [`vaultquake_cluster::bootstrap::restore::restore`] does to an empty node. `way_to_empty` is what
-    /// an operator does about a node that has data.
-    pub fn load(&self, file: &str, way_to_empty: &str) -> PlanStep {
+    /// The same for a node of the plan, which may have no vote.
+    pub fn join_node(&self, node: &Node, leader: &Node) -> String {
+        let target = self.commands.target(node);
+        let vote = if node.planned.is_non_voter { " -non-voter" } else { "" };
+        format!("join_to {target} {}{vote} && unseal {target}", self.commands.peer_address(leader))
+    }
+
+    /// What [`vaultquake_cluster::bootstrap::restore::restore`] does to an empty node that runs.
+    pub fn upload(&self, script: &mut Script, first: &str, file: &str) {
         let wait = self.setting.wait_s;
-        let (start, first) = self.commands.start_alone();
         let has_shares = self.setting.key_threshold > 0;
         let shares = if has_shares { "key" } else { "recovery" };
-        let mut script = Script::default();
         script
-            .platform(self.commands.require_stopped())
-            .platform(start)
             .request(format!("within {wait} has {first} initialized:false"))
             .request(format!("within 0 has {first} version:{}", self.setting.version(Side::Old)))
             .request(format!("init=$(on {first} operator init -{shares}-shares=1 -{shares}-threshold=1)"))
@@ -100,6 +106,14 @@ impl Restore<'_> {
                 "TOKEN=$temporary send {first} operator raft snapshot restore -force /dev/stdin <{file}"
             ))
             .request(format!("within {LOADS_S} restored {first} \"$empty\""));
+    }
+
+    /// `way_to_empty` is what an operator does about a node that has data.
+    pub fn load(&self, file: &str, way_to_empty: &str) -> PlanStep {
+        let (start, first) = self.commands.start_alone();
+        let mut script = Script::default();
+        script.platform(self.commands.require_stopped()).platform(start);
+        self.upload(&mut script, &first, file);
         PlanStep {
             title: "Load the snapshot into the first node".into(),
             text: "It starts alone, where no client reaches it, and gets keys that last only until the snapshot is in. \
@@ -155,9 +169,8 @@ impl Restore<'_> {
         for line in self.commands.for_each(&voters, &|target| self.join(target, &nodes[0])) {
             script.request(line);
         }
-        for target in non_voters.iter().map(|node| self.commands.target(node)) {
-            let leader = self.commands.peer_address(&nodes[0]);
-            script.request(format!("join_to {target} {leader} -non-voter && unseal {target}"));
+        for node in &non_voters {
+            script.request(self.join_node(node, &nodes[0]));
         }
         script.request(format!("within {wait_s} healthy {}", nodes.len()));
         PlanStep {

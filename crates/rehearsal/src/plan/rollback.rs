@@ -1,10 +1,13 @@
-//! Writes the steps of a way back that was walked.
+//! Writes the steps of a rollback that was walked.
 
 use super::platforms::Side;
 use super::restore::Restore;
 use super::script::{Script, printed_done};
 use vaultquake_model::{Rollback, RollbackMethod, RollbackStep};
 use vaultquake_rehearsal_model::PlanStep;
+
+/// The newest snapshot that the steps have taken, as a word for the shell.
+pub const LAST_SNAPSHOT: &str = "\"$(last_snapshot)\"";
 
 /// `None` if the platform cannot go that way.
 pub fn steps(restore: &Restore, rollback: &Rollback) -> Option<Vec<PlanStep>> {
@@ -19,7 +22,7 @@ pub fn steps(restore: &Restore, rollback: &Rollback) -> Option<Vec<PlanStep>> {
             RollbackStep::StartAll => vec![start_all(restore)],
             RollbackStep::EmptyStores => put_stores_aside(restore).into_iter().collect(),
             RollbackStep::RestoreFirst => vec![
-                restore.load(&restore.setting.snapshot_file(), "paste the step that puts every store aside"),
+                restore.load(LAST_SNAPSHOT, "paste the step that puts every store aside"),
                 restore.start(),
             ],
             RollbackStep::JoinOthers => vec![restore.join_others()],
@@ -39,11 +42,11 @@ pub fn finish(restore: &Restore, side: Side) -> Option<PlanStep> {
     restore.commands.finish(side).into_step("Bring your files and their tools up to date", otherwise)
 }
 
-fn stop(Restore { setting, commands }: &Restore, by: RollbackMethod) -> PlanStep {
+fn stop(Restore { commands, .. }: &Restore, by: RollbackMethod) -> PlanStep {
     let action = commands.prepare_way_back();
     let mut script = Script::default();
     if by == RollbackMethod::Snapshot {
-        let is_whole = format!("gzip -t <{}", setting.snapshot_file());
+        let is_whole = format!("gzip -t <{LAST_SNAPSHOT}");
         script.platform([is_whole]).platform(action.lines).platform(commands.close_to_clients());
     } else {
         script.platform(action.lines);
@@ -84,7 +87,7 @@ fn start_all(Restore { setting, commands }: &Restore) -> PlanStep {
         text: String::new(),
         commands: script.finish(),
         check: printed_done(),
-        otherwise: "Take the way back by the snapshot.".into(),
+        otherwise: "Roll back with the snapshot.".into(),
         took_ms: None,
     }
 }

@@ -2,8 +2,9 @@
 
 use super::advice;
 use super::platforms::{self, Commands, Node, Setting, Side};
+use super::proof::Checks;
 use super::restore::Restore;
-use super::rollback;
+use super::rollback::{self, LAST_SNAPSHOT};
 use super::script::{Script, function, if_then, printed_done};
 use super::shell::{define_functions, set_variables};
 use vaultquake_model::{BalancerHandling, DrainCommands, counted, shell_quote};
@@ -29,7 +30,8 @@ pub fn looks_nodes_up(cluster: &PlannedCluster, UpgradeReport { from, to, .. }: 
     platforms::commands(&setting).is_some_and(|commands| commands.looks_nodes_up())
 }
 
-pub(super) fn instructions(
+/// Empty for a platform without commands.
+pub fn instructions(
     cluster: &PlannedCluster,
     procedure: &Procedure,
     servers: [&CopyServer; 2],
@@ -41,13 +43,19 @@ pub(super) fn instructions(
     let setting = Setting::new(cluster, servers, procedure.key_threshold, longest_ms);
     let Some(commands) = platforms::commands(&setting) else { return Instructions::default() };
     let restore = Restore { setting: &setting, commands: &*commands };
-    Writer { setting: &setting, commands: &*commands, restore, procedure }.write()
+    let checks = Checks { setting: &setting, commands: &*commands };
+    let mut written = Writer { setting: &setting, commands: &*commands, restore, checks, procedure }.write();
+    for step in written.all_steps() {
+        step.took_ms = procedure.step_ms.get(&step.title).copied().or(step.took_ms);
+    }
+    written
 }
 
 struct Writer<'w> {
     setting: &'w Setting<'w>,
     commands: &'w dyn Commands,
     restore: Restore<'w>,
+    checks: Checks<'w>,
     procedure: &'w Procedure,
 }
 
@@ -68,10 +76,14 @@ impl Writer<'_> {
         }
         let otherwise = "No node has changed. Remove the cause, and paste this again.";
         steps.extend(self.commands.set_version(Side::New).into_step("Set the new version", otherwise));
-        let mut leader_step = SHELL_STEPS + steps.len() + 1;
+        let first_node_step = SHELL_STEPS + steps.len() + 1;
+        let mut leader_step = first_node_step;
+        let mut proof_step = None;
         for (step, is_of_leader) in self.turns() {
             if is_of_leader && setting.nodes.len() > 1 {
-                let text = "It replaces the first, so that the way back loses less.";
+                steps.push(self.checks.step());
+                proof_step = Some(SHELL_STEPS + steps.len());
+                let text = "The first one stays. The rollback takes this one, and so loses less.";
                 steps.push(self.snapshot("Take a second snapshot", text));
                 snapshot_step = SHELL_STEPS + steps.len();
             }
@@ -89,14 +101,16 @@ impl Writer<'_> {
             .filter_map(|rollback| Some((rollback.by, rollback::steps(&self.restore, rollback)?)))
             .collect();
         let mishaps = advice::mishaps(self.commands, undo.is_some());
-        let functions =
-            define_functions(setting, self.commands, [self.functions(), self.restore.functions()].concat());
+        let functions = [self.functions(), self.checks.functions(), self.restore.functions()].concat();
+        let functions = define_functions(setting, self.commands, functions);
         let variables = set_variables(setting, Some("A token of an operator, which outlasts the change"));
         steps.splice(..0, [functions, variables]);
         Instructions {
             steps,
             snapshot_step,
             leader_step: Some(leader_step),
+            first_node_step,
+            proof_step,
             undo,
             rollbacks,
             untried: advice::untried(setting, self.commands),
@@ -146,7 +160,7 @@ impl Writer<'_> {
     fn functions(&self) -> Vec<String> {
         let old = self.setting.version(Side::Old);
         let new = self.setting.version(Side::New);
-        let file = self.setting.snapshot_file();
+        let prefix = self.setting.snapshot_prefix();
         let may_stop = format!(
             r#"local node
 has "$1" is_self:true || return 0
@@ -154,18 +168,22 @@ for node in $(nodes); do
   [ "$node" = "$1" ] || ! has "$node" version:{old} || {{ echo "$1 leads, so it comes last."; return 1; }}
 done"#
         );
-        // A snapshot of the new version is no way back, and one that broke off must not replace a whole one.
+        // A snapshot of the new version allows no rollback, and one that broke off must not count as the
+        // last.
         let snapshot = format!(
-            r#"if leads {new} && ! leads {old}; then
+            r#"local file={prefix}-$(date -u +%Y%m%dT%H%M%SZ).snap
+if leads {new} && ! leads {old}; then
   echo 'The new version leads, so the earlier snapshot stays.'
-  gzip -t <{file}
+  gzip -t <{LAST_SNAPSHOT}
   return
 fi
 within 10 leads {old} || return
-(umask 077 && on "$(leader)" operator raft snapshot save /dev/stdout >{file}.part) &&
-  gzip -t <{file}.part && mv {file}.part {file}"#
+(umask 077 && on "$(leader)" operator raft snapshot save /dev/stdout >$file.part) &&
+  gzip -t <$file.part && mv -n $file.part $file && echo "Saved as $file"
+"#
         );
-        let own = [function("may_stop", [may_stop]), function("snapshot", [snapshot])];
+        let last = format!("last_snapshot() {{ ls {prefix}-*.snap | tail -n 1; }}");
+        let own = [function("may_stop", [may_stop]), last, function("snapshot", [snapshot])];
         own.into_iter().chain(self.setting.write_version()).collect()
     }
 
@@ -176,8 +194,15 @@ within 10 leads {old} || return
     fn check_cluster(&self, has_begun: bool) -> PlanStep {
         let mut script = Script::default();
         script
+            .platform(["gzip </dev/null >/dev/null".to_owned()])
             .platform(self.commands.preconditions())
-            .request(format!("within 10 healthy {}", self.setting.nodes.len()));
+            .request(format!("within 10 healthy {}", self.setting.nodes.len()))
+            .platform(["can_lead \"$(leader)\"".to_owned()]);
+        if self.setting.cluster.admin_socket.is_some() {
+            script.platform(["ask_haproxy 'show cli level' | grep -x admin".to_owned()]);
+        }
+        let servers = self.setting.nodes.iter().filter_map(|node| node.planned.known_balancer_server());
+        script.platform(self.checks.through_balancer(servers));
         if !has_begun {
             script.request(format!("within 0 leads {}", self.setting.version(Side::Old)));
         }
@@ -194,7 +219,9 @@ within 10 leads {old} || return
         };
         PlanStep {
             title: "Check the cluster".into(),
-            text: format!("This changes nothing, and prints the leader.{leader}"),
+            text: format!(
+                "This changes nothing. It tries the tools of the later steps, and prints the leader.{leader}"
+            ),
             commands: script.finish(),
             check: printed_done(),
             otherwise:
@@ -218,7 +245,10 @@ within 10 leads {old} || return
     fn snapshot(&self, title: &str, text: &str) -> PlanStep {
         PlanStep {
             title: title.into(),
-            text: format!("It is saved as `{}` in this folder. {text}", self.setting.snapshot_file()),
+            text: format!(
+                "It is saved as `{}-TIME.snap` in this folder. {text}",
+                self.setting.snapshot_prefix()
+            ),
             commands: Script::default().request("snapshot").finish(),
             check: printed_done(),
             otherwise: "Stop no node before you have a snapshot.".into(),
@@ -251,6 +281,7 @@ within 10 leads {old} || return
         let mut sentences = Vec::new();
         let mut script = Script::default();
         script.request(self.healthy(0)).request(format!("within 0 may_stop {target}"));
+        script.platform(self.before_leader(turn));
         let drain = self.drain(turn, node);
         let tell = |command: String| format!("tell_haproxy {}", shell_quote(&command));
         if let Some(drain) = &drain {
@@ -278,7 +309,8 @@ within 10 leads {old} || return
             .request(format!("within {} has {target} version:{}", setting.wait_s, setting.version(Side::New)))
             .request(format!("unseal {target}"))
             .platform(drain.map(|drain| tell(drain.put_back())))
-            .request(self.healthy(0));
+            .request(self.healthy(0))
+            .platform(self.checks.through_balancer(node.planned.known_balancer_server()));
         if setting.key_threshold > 0 {
             sentences
                 .push(format!("Unsealing takes {}.", counted(setting.key_threshold as u64, "key share")));
@@ -300,6 +332,11 @@ within 10 leads {old} || return
             otherwise: SEE_MISHAPS.into(),
             took_ms: Some(self.restart_ms(turn)),
         }
+    }
+
+    /// Repeats the proof, so that the leader's step is safe whenever it is pasted.
+    fn before_leader(&self, turn: &NodeTurn) -> Option<String> {
+        if turn.led && self.setting.nodes.len() > 1 { Some("upgraded_can_lead".to_owned()) } else { None }
     }
 
     fn drain(&self, turn: &NodeTurn, node: &Node) -> Option<DrainCommands> {
@@ -329,6 +366,7 @@ within 10 leads {old} || return
         let mut script = Script::default();
         script.request(self.healthy(0)).platform(action.lines);
         script.request(self.restore.join(&target, self.leader())).request(self.healthy(1));
+        script.platform([format!("can_lead {target}")]).platform(self.checks.through_balancer([]));
         PlanStep {
             title: format!("Add new machine {}", node.index + 1),
             text: action.text,
@@ -349,7 +387,8 @@ within 10 leads {old} || return
             script.request(format!("within 0 may_stop {}", self.commands.target(node)));
             format!("Retire the {role} {}", self.name(node))
         };
-        script.platform(self.commands.retire(node, Side::Old)).request(self.healthy(0));
+        script.platform(self.before_leader(turn)).platform(self.commands.retire(node, Side::Old));
+        script.request(self.healthy(0)).platform(self.checks.through_balancer([]));
         PlanStep {
             title,
             text: "It stops for good, and is removed from Raft.".into(),

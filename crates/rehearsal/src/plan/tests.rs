@@ -73,7 +73,7 @@ fn all_platforms() -> Vec<Platform> {
         Applier::Unknown,
         Applier::Kubectl,
         Applier::Helm(HelmRelease::default()),
-        Applier::ArgoCd { application: None, namespace: None, syncs_itself: false },
+        Applier::ArgoCd { application: None, namespace: None, syncs_itself: false, unsynced_file: None },
         Applier::Flux { kind: "helmrelease".into(), name: None, namespace: None },
     ];
     let mut all = vec![
@@ -136,7 +136,7 @@ fn every_block_is_valid_bash_and_every_variable_is_asked_for() {
             let is_of_name =
                 |letter: &char| letter.is_ascii_uppercase() || letter.is_ascii_digit() || *letter == '_';
             let name: String = after.chars().take_while(is_of_name).collect();
-            let is_known = name.len() < 2 || ["TOKEN", "SECONDS"].contains(&&*name);
+            let is_known = name.len() < 2 || ["TOKEN", "SECONDS", "VAULT_CACERT"].contains(&&*name);
             assert!(is_known || page.contains(&format!("need {name} ")), "{name} on {platform:?}");
         }
     }
@@ -148,8 +148,8 @@ fn whichever_node_leads_comes_last_after_a_second_snapshot() {
     {
         let plan = written(|cluster, _| cluster.leader = leader);
         let expected = format!(
-            "Take a snapshot; Upgrade the standby {first}; Upgrade the standby {second}; Take a second snapshot; \
-             Upgrade the leader {last}; Log in and read"
+            "Take a snapshot; Upgrade the standby {first}; Upgrade the standby {second}; Prove that the upgraded \
+             nodes can lead; Take a second snapshot; Upgrade the leader {last}; Log in and read"
         );
         assert!(titles(&plan).ends_with(&expected), "{}", titles(&plan));
         assert_eq!(plan.snapshot_step + 1, plan.leader_step());
@@ -159,7 +159,8 @@ fn whichever_node_leads_comes_last_after_a_second_snapshot() {
 #[test]
 fn in_the_middle_of_an_upgrade_only_the_rest_is_written() {
     let standby = written(|cluster, _| cluster.nodes[1].is_upgraded = true);
-    let rest = "Check the cluster; Upgrade the standby c; Take a second snapshot; Upgrade the leader a";
+    let rest =
+        "Check the cluster; Upgrade the standby c; Prove that the upgraded nodes can lead; Take a second";
     assert!(titles(&standby).contains(rest) && standby.undo.is_some(), "{}", titles(&standby));
     let leader = written(|cluster, _| cluster.nodes[0].is_upgraded = true);
     assert!(!titles(&leader).contains("snapshot") && leader.undo.is_none(), "{}", titles(&leader));
@@ -194,7 +195,7 @@ fn a_name_stays_one_word() {
     let folder = tempfile::tempdir().unwrap();
     for platform in all_platforms() {
         let plan = on(&platform, |cluster| cluster.nodes[0] = node("-a; touch x $(touch x) '`touch x`"));
-        let stubs = "for name in ssh docker kubectl helm git aws terraform within unseal; do eval \"$name() { :; }\"; done";
+        let stubs = "for name in ssh docker kubectl helm git aws terraform within unseal upgraded_can_lead; do eval \"$name() { :; }\"; done";
         let page = format!("{}\n{stubs}\nnodes\n{}\n", script(&plan.steps[0]), of_leader(&plan));
         bash(&[], folder.path(), &page);
         assert!(!folder.path().join("x").exists(), "{page}");
@@ -205,7 +206,8 @@ fn a_name_stays_one_word() {
 fn only_machines_get_ssh_and_every_kubectl_names_its_cluster() {
     for platform in all_platforms() {
         let page = scripts(&on(&platform, |_| {})).join("\n");
-        assert_eq!(page.contains("ssh "), matches!(platform, Platform::Machines { .. }), "{page}");
+        let runs_ssh = page.replace("such as ssh ", "").contains("ssh ");
+        assert_eq!(runs_ssh, matches!(platform, Platform::Machines { .. }), "{page}");
         assert_eq!(
             page.matches("kubectl ").count() - page.matches("of kubectl ").count(),
             page.matches("kubectl --context ").count()
@@ -284,4 +286,95 @@ fn a_non_voter_is_upgraded_and_joins_again_without_a_vote() {
     let all = scripts(&plan).concat();
     assert!(all.contains("healthy 4") && all.contains(r#"[ "$voters" = "$(($1 - 1))" ]"#), "{all}");
     assert_eq!(all.matches(" -non-voter ").count(), 1, "{all}");
+}
+
+/// Runs a block in a folder, with these functions in place of those of the page.
+fn run_with(plan: &Instructions, folder: &std::path::Path, stubs: &str, block: &str) -> (bool, String) {
+    let ended = bash(&[], folder, &format!("{} >/dev/null\n{stubs}\n{block}\n", script(&plan.steps[0])));
+    let output = [ended.stdout, ended.stderr].concat();
+    (ended.status.success(), String::from_utf8_lossy(&output).into_owned())
+}
+
+#[test]
+fn a_node_can_lead_only_with_every_audit_device_and_plugin() {
+    let folder = tempfile::tempdir().unwrap();
+    let plan = written(|_, _| {});
+    let can_lead = |set_up: &str, used: &str| {
+        let stubs = format!(
+            "leader() {{ echo a; }}; as_server() {{ plugin_directory=. sh; }}; sum=none; {set_up}\n\
+             on() {{ case $* in *sys/audit) tr , '\\n' <<<\"{}}}\";; esac; }}",
+            used.replace('"', "\\\"")
+        );
+        run_with(&plan, folder.path(), &stubs, "can_lead b")
+    };
+    let plugin =
+        |code: &str| format!("echo '{code}' >plugin; chmod +x plugin; sum=$(sha256sum plugin | cut -c-64)");
+    let uses_plugin = r#""running_sha256": "$sum""#;
+    for (set_up, used) in [
+        ("", r#""file_path": "$PWD/my audit.log","running_sha256": """#),
+        ("", r#""file_path": "stdout""#),
+        ("", r#""address": "127.0.0.1:1","socket_type": "udp""#),
+        (&plugin("echo This binary is a plugin. >&2"), uses_plugin),
+    ] {
+        let (can, output) = can_lead(set_up, used);
+        assert!(can, "{used}: {output}");
+    }
+    for (set_up, used, cause) in [
+        ("touch file", r#""file_path": "$PWD/file/audit.log""#, "cannot write its audit log"),
+        ("", r#""address": "$PWD/collector.sock","socket_type": "unix""#, "cannot connect"),
+        ("", r#""path": "$PWD/file/audit.log""#, "cannot write its audit log"),
+        ("sum=0a", uses_plugin, "cannot find the plugin"),
+        (&plugin("exit 127"), uses_plugin, "cannot start the plugin"),
+    ] {
+        let (can, output) = can_lead(set_up, used);
+        assert!(!can && output.contains(cause), "{used}: {output}");
+    }
+}
+
+#[test]
+fn no_snapshot_replaces_an_earlier_one() {
+    let folder = tempfile::tempdir().unwrap();
+    let stubs = r#"leads() { [ $1 = 1.21.1 ]; }; leader() { echo a; }; date() { echo $time; }; on() { gzip <<<$time; }"#;
+    let block = "time=1 snapshot && time=2 snapshot && cat *.snap | gzip -d && gzip -d <$(last_snapshot)";
+    let (has_succeeded, output) = run_with(&written(|_, _| {}), folder.path(), stubs, block);
+    assert!(has_succeeded && output.ends_with("1\n2\n2\n"), "{output}");
+}
+
+#[test]
+fn containers_verify_tls_where_the_files_name_the_ca() {
+    let with = |has_ca: bool| {
+        on(&Platform::Compose(ComposeProject::default()), |cluster| {
+            for node in &mut cluster.nodes {
+                node.local_address = Some("https://127.0.0.1:8200".into());
+                node.trust = Some(NodeTrust { ca_file: "/tls/ca.pem".into(), name: node.host.clone() });
+                node.trust.take_if(|_| !has_ca);
+            }
+        })
+    };
+    let functions = script(&with(true).steps[0]);
+    assert!(
+        functions.contains("VAULT_TLS_SERVER_NAME=b") && !functions.contains("SKIP_VERIFY=true"),
+        "{functions}"
+    );
+    assert!(with(true).untried.is_empty() && with(false).untried[0].contains("do not verify TLS"));
+}
+
+#[test]
+fn a_group_retires_from_its_fullest_zone_and_resumes_only_what_it_suspended() {
+    let folder = tempfile::tempdir().unwrap();
+    let plan = on(&Platform::ScalingGroup(ScalingGroup::default()), |_| {});
+    let run = |zones: &str, block: &str| {
+        let stubs = format!(
+            r#"machines() {{ number=0; for zone in {zones}; do printf 'm%s\ti\t%s\n' $((++number)) $zone; done; }}
+has() {{ [ $2 != is_self:true ]; }}; group() {{ echo "$1 $3"; }}
+aws() {{ case $* in *Suspended*) echo ReplaceUnhealthy;; *) echo a b c;; esac; }}"#
+        );
+        run_with(&plan, folder.path(), &stubs, block)
+    };
+    assert_eq!(run("a b c b", "next_with 1.21.1"), (true, "m2\n".into()));
+    let (has_resumed, output) = run("a b b", "hold_group && free_group");
+    assert!(!has_resumed && output.contains("uneven") && !output.contains("resume"), "{output}");
+    let (has_resumed, output) = run("a b c", "free_group");
+    assert!(has_resumed && output.contains("resume-processes AZRebalance"), "{output}");
+    assert!(!output.contains("ReplaceUnhealthy"), "{output}");
 }

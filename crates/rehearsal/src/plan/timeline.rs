@@ -31,10 +31,7 @@ pub fn timeline(method: UpgradeMethod, scenario: &Scenario, is_a_move: bool) -> 
         };
         return (0..=nodes).flat_map(turn).collect();
     }
-    // Kubernetes starts the next pod at once, and nginx has no health check to wait for.
-    let has_haproxy =
-        scenario.deployment.client_path.balancers.iter().any(|balancer| !balancer.kind.is_nginx());
-    let has_choice = has_haproxy && scenario.voter_count() >= 3 && method == UpgradeMethod::InPlace;
+    let has_choice = waits_for_haproxy(method, scenario);
     let balancer = Some(if has_choice { BalancerHandling::Cheapest } else { BalancerHandling::Ignore });
     let mut steps = Vec::new();
     if scenario.voter_count() >= 3 && !is_a_move {
@@ -42,4 +39,12 @@ pub fn timeline(method: UpgradeMethod, scenario: &Scenario, is_a_move: bool) -> 
     }
     steps.push(step(Upgrade, Target::Each));
     steps.into_iter().map(|step| Step { balancer, ..step }).collect()
+}
+
+/// Whether a node can stay down until the balancer has dropped it. Kubernetes starts the next pod at once,
+/// and nginx has no health check to wait for.
+pub(super) fn waits_for_haproxy(method: UpgradeMethod, scenario: &Scenario) -> bool {
+    let has_haproxy =
+        scenario.deployment.client_path.balancers.iter().any(|balancer| !balancer.kind.is_nginx());
+    has_haproxy && scenario.voter_count() >= 3 && method == UpgradeMethod::InPlace
 }

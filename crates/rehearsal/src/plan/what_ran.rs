@@ -42,7 +42,7 @@ pub(crate) fn add_what_ran(plan: &mut UpgradePlan, result: &RunResult, run: &Sav
     procedure.was_machine_busy =
         cpu_s.other + cpu_s.steal > BUSY_SHARE * f64::from(run.info.machine.cores) * seconds;
     procedure.snapshot_ms = result.rehearsal.as_ref().and_then(|it| Some(it.snapshot.as_ref()?.took_ms));
-    // The way back begins only where the upgrade has reached its end.
+    // The rollback begins only where the upgrade has reached its end.
     if procedure.rollbacks.is_empty() {
         return;
     }

@@ -10,12 +10,14 @@ mod plan;
 mod restore;
 mod sections;
 mod storage_migration;
+mod ticket;
 mod topic;
 
 pub use calendar::{calendar_html, calendar_junit, calendar_markdown, calendar_terminal};
 pub use icalendar::calendar_ics;
 pub use restore::{restore_html, restore_junit, restore_markdown, restore_terminal};
 pub use storage_migration::{migration_html, migration_junit, migration_markdown, migration_terminal};
+pub use ticket::{ticket_html, ticket_markdown};
 
 use topic::{TIME, word};
 use vaultquake_model::{UsedExcuse, Verdict};
@@ -45,7 +47,7 @@ pub fn rehearsal_html(whole: &RehearsalReport) -> String {
     document::html::render(&format!("{}: {}", word(report.verdict), title(whole)), &page)
 }
 
-/// For a ticket or a pull request.
+/// The same in Markdown.
 pub fn rehearsal_markdown(whole: &RehearsalReport) -> String {
     let report = &whole.copy;
     let headline = group![Lead.text(headline(whole, Format::Markdown)), summary(whole, Format::Markdown)];

@@ -1,10 +1,9 @@
-//! The page for the change ticket of an upgrade: what to fix, what clients notice, the steps and the way
-//! back.
+//! The runbook of an upgrade: what to fix, what clients notice, the steps and the rollback.
 
 use super::{clients, sections};
 use vaultquake_model::{BalancerHandling, Effect, RollbackMethod, Verdict, counted};
 use vaultquake_rehearsal_model::platform::Platform;
-use vaultquake_rehearsal_model::{DifferenceRow, PlanStep, RehearsalReport, UpgradePlan};
+use vaultquake_rehearsal_model::{DifferenceRow, PlanStep, Proof, RehearsalReport, UpgradePlan};
 use vaultquake_report::document::ParagraphKind::{Normal, Small};
 use vaultquake_report::document::SectionKind::{Article, Folded, Main, Sub};
 use vaultquake_report::document::Shape::{Number, Prose};
@@ -52,12 +51,16 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
             0 => String::new(),
             holders => format!(", with {}", counted(holders as u64, "key holder")),
         };
+        let takes = match &plan.proof {
+            Some(Proof::Platform(trial)) if !trial.is_complete => String::new(),
+            Some(Proof::Platform(_)) => format!(" They took {} on the copy.", total(&instructions.steps)),
+            _ => format!(" The servers need {} for them.", total(&instructions.steps)),
+        };
         lines.push(format!(
-            "{}{}{holders}. The servers need {} for them. {}",
+            "{}{}{holders}.{takes} {}",
             if report.verdict == Verdict::Pass { "The plan: " } else { "Then: " },
             counted(instructions.steps.len() as u64, "step"),
-            total(&instructions.steps),
-            cost(plan),
+            cost_if_known(plan),
         ));
     }
     if let Some((_, steps)) = instructions.rollbacks.iter().find(|(by, _)| *by == RollbackMethod::Snapshot) {
@@ -65,12 +68,26 @@ pub(super) fn summary(whole: &RehearsalReport, plan: &UpgradePlan, format: Forma
             0 => "your last snapshot".to_owned(),
             step => format!("the snapshot of step {step}"),
         };
+        let is_timed = steps.iter().all(|step| step.took_ms != Some(0.0));
+        let takes = if is_timed { format!(", in {}", total(steps)) } else { String::new() };
         lines.push(format!(
-            "The way back from step {} on: {snapshot}, in {}. It loses what was written since.",
+            "The rollback from step {} on restores {snapshot}{takes}. It loses what was written since.",
             instructions.leader_step(),
-            total(steps),
         ));
     }
+    match &plan.proof {
+        Some(Proof::OnTheDay { why }) => {
+            let step = instructions.proof_step.map(|step| format!(" The proof on the day is step {step}."));
+            lines.push(format!("{why}{}", step.unwrap_or_default()));
+        }
+        Some(Proof::Platform(trial)) if trial.is_complete => lines.push(format!(
+            "The copy of {} kept all {} during the upgrade.",
+            trial.platform,
+            counted(trial.writes, "acknowledged write")
+        )),
+        _ => {}
+    }
+    lines.extend(plan.cost.map(|cost| format!("{}.", cost.in_words())));
     lines.extend(instructions.untried.iter().cloned());
     let unknown = changed(whole, |row| row.times_in_log == 0 && row.accepted.is_none());
     if let Some(changed) = Some(unknown).filter(|it| report.verdict == Verdict::Pass && !it.is_empty()) {
@@ -123,7 +140,11 @@ fn cost(plan: &UpgradePlan) -> String {
     } else {
         ""
     };
-    format!("Clients lose {}{}.{uncertainty}", coarse_duration(longest_ms), otherwise.unwrap_or_default())
+    let total_ms = plan.outages.iter().map(|outage| outage.total_ms).fold(0.0, f64::max);
+    let [longest, total] = [longest_ms, total_ms].map(coarse_duration);
+    let in_all =
+        if longest == total { String::new() } else { format!(" All outages together last {total}.") };
+    format!("The longest outage is {longest}{}.{in_all}{uncertainty}", otherwise.unwrap_or_default())
 }
 
 pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
@@ -131,7 +152,9 @@ pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) 
     let cautions = list(plan.cluster.cautions.iter().map(|caution| with_code(caution, format)));
     let cautions =
         if plan.cluster.cautions.is_empty() { None } else { Some(Main.titled("Mind on the day", cautions)) };
-    let twin = twin_lines(whole.twin.as_ref(), format);
+    // Beside a copy of the platform, the twin only compares the data, and its substitutes would mislead.
+    let twin = if let Some(Proof::Platform(_)) = plan.proof { None } else { whole.twin.as_ref() };
+    let twin = twin_lines(twin, format);
     if format == Format::Terminal {
         return group![fix_first, cautions, Block::Gap, twin];
     }
@@ -147,7 +170,7 @@ pub(super) fn body(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) 
         cautions,
         has_steps.then(|| Main.titled("Steps", of_upgrade(plan, format))),
         has_steps.then(|| Main.titled("If the day goes wrong", mishaps(plan, format))),
-        has_steps.then(|| Main.titled("The way back", way_back(whole, plan, format))),
+        has_steps.then(|| Main.titled("Rollback", way_back(whole, plan, format))),
         Main.titled("Notes and evidence", evidence),
         twin,
     ]
@@ -169,10 +192,6 @@ fn mishaps(plan: &UpgradePlan, format: Format) -> Block {
 }
 
 fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Block {
-    let rows = plan
-        .outages
-        .iter()
-        .map(|it| vec![it.clients.clone(), coarse_duration(it.longest_ms), coarse_duration(it.total_ms)]);
     let trials: Vec<_> = plan
         .procedure
         .trials
@@ -213,15 +232,32 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
             with_code(&changed(whole, |_| true), format)
                 .between("These unusual requests fail or change afterwards: ", ".")
         ),
-        Table::new(&[("Requests", Prose), ("Longest outage", Number), ("In all", Number)], rows),
+        outages(plan).map(Block::from),
         Small.text(with_code(&remarks.join(" "), format)),
     ]
 }
 
+pub(super) fn outages(plan: &UpgradePlan) -> Option<Table> {
+    let rows = plan
+        .outages
+        .iter()
+        .map(|it| vec![it.clients.clone(), coarse_duration(it.longest_ms), coarse_duration(it.total_ms)]);
+    let columns = [("Requests", Prose), ("Longest outage", Number), ("In all", Number)];
+    if plan.outages.is_empty() { None } else { Some(Table::new(&columns, rows)) }
+}
+
 fn of_upgrade(plan: &UpgradePlan, format: Format) -> Block {
-    let legend = "Paste each block as a whole. It ends at its first failure. The rehearsal sent the requests of these \
-                  commands to its own processes, and did not run your platform. The times lack those of your \
-                  platform and of an installation.";
+    let how = match &plan.proof {
+        Some(Proof::Platform(trial)) => {
+            let which = if trial.is_complete { "every block" } else { "the blocks up to the first failure" };
+            format!("The rehearsal ran {which} on a copy of {}. {}", trial.platform, trial.differences.join(" "))
+        }
+        _ => "The rehearsal sent the requests of these commands to its own processes, and did not run your platform. \
+              The times lack those of your platform and of an installation."
+            .to_owned(),
+    };
+    let legend =
+        with_code(&format!("Paste each block as a whole. It ends at its first failure. {how}"), format);
     group![
         Normal.text(with_code(&plan.instructions.warning, format)),
         Small.text(legend),

@@ -205,7 +205,8 @@ fn the_runbook_says_before_its_steps_which_of_their_lines_were_never_run() {
         let page = runbook(&judged(|_, _| {}), &facts, &cluster).unwrap();
         page.split_once("**1. ").unwrap().0.to_owned()
     };
-    let argo_cd = Applier::ArgoCd { application: None, namespace: None, syncs_itself: true };
+    let argo_cd =
+        Applier::ArgoCd { application: None, namespace: None, syncs_itself: true, unsynced_file: None };
     let flux = Applier::Flux { kind: "helmrelease".into(), name: None, namespace: None };
     for (applier, name) in [(argo_cd, "Argo CD"), (flux, "Flux")] {
         let text = introduction(applier);

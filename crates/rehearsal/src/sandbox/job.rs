@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::services::Installation;
 use vaultquake_model::{Acceptance, AcceptedEnding, Gate, KnownFinding, Product, Scenario, Server, Span};
-use vaultquake_rehearsal_model::{CopyFinding, CopyServer, PlannedCluster, SnapshotFacts};
+use vaultquake_rehearsal_model::{CopyFinding, CopyServer, PlannedCluster, Proof, SnapshotFacts};
 
 /// Has no `Debug`, because it contains the keys. All paths are absolute.
 #[derive(Serialize, Deserialize)]
@@ -77,6 +77,8 @@ pub enum Task {
         /// The number of voters of the cluster. The copy has only one node.
         voters: Option<u8>,
     },
+    /// Save the snapshot again in the private folder, with this root token in it.
+    AddToken(String),
     Rehearse(Box<Rehearsal>),
     Calendar(Box<LookAhead>),
     Restore(Box<RestoreDrill>),
@@ -92,7 +94,7 @@ impl Task {
             Self::Calendar(plan) => plan.keeps_copy,
             Self::Restore(plan) => plan.keeps_copy,
             Self::Migrate(plan) => plan.keeps_copy,
-            Self::Blueprint { .. } | Self::Run => false,
+            Self::Blueprint { .. } | Self::AddToken(_) | Self::Run => false,
         }
     }
 }
@@ -103,6 +105,8 @@ pub struct Rehearsal {
     pub cluster: Option<PlannedCluster>,
     /// What the cluster's record has against an upgrade, each with the name that accepts it.
     pub obstacles: Vec<(String, CopyFinding)>,
+    /// Present for an upgrade.
+    pub proof: Option<Proof>,
     pub change: Option<String>,
     pub gate: Gate,
     pub checks: Vec<String>,
@@ -118,6 +122,11 @@ pub struct Rehearsal {
 }
 
 impl Rehearsal {
+    /// Whether the upgrade has failed on the team's platform, so that another under load would add nothing.
+    pub fn has_failed_on_platform(&self) -> bool {
+        self.proof.as_ref().is_some_and(Proof::has_failed)
+    }
+
     pub fn audit_logs_inside(&self) -> Vec<PathBuf> {
         self.audit_logs.iter().map(|log| audit_log_inside(log)).collect()
     }

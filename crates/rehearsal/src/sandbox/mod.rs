@@ -52,7 +52,7 @@ impl Sandbox {
                 shown.push((job.snapshot.clone(), OLD_STORE.into()));
                 shown.extend(plan.consul.iter().map(|program| (program.clone(), program.clone())));
             }
-            Task::Blueprint { .. } | Task::Run => {}
+            Task::Blueprint { .. } | Task::AddToken(_) | Task::Run => {}
         }
         set_up_rootfs_with(&room, &shown)?;
         let seal = job.seal.clone().map(|plan| CopySeal::set_up(plan, &folder.private())).transpose();

@@ -9,7 +9,7 @@ use vaultquake_model::{Accepted, Excuse, Gate, Inventory, ResourceKind, Verdict,
 use vaultquake_policy::Observation;
 use vaultquake_rehearsal_model::{
     Cause, CauseEffect, ChangeLists, Consequence, CopyFacts, CopyFinding, CopyStage, ImpactKind, LogLevel,
-    RehearsalFacts, Rehearsed, Seen, ThingRow, UpgradeReport,
+    Proof, RehearsalFacts, Rehearsed, Seen, ThingRow, UpgradeReport,
 };
 
 /// A step without an active node for longer than this deserves a word.
@@ -111,7 +111,7 @@ pub(super) fn findings(
     let rehearsed = seen.rehearsed;
     // A known cause explains the findings after it.
     known_causes(facts, report, &mut found);
-    finished(facts, seen.lacks_snapshot, names, &mut found);
+    finished(facts, seen, names, &mut found);
     things(report, &mut found);
     dead_mounts(report, rehearsed, &mut found);
     // A change has an account of its own, entry by entry.
@@ -132,7 +132,8 @@ pub(super) fn findings(
 }
 
 /// Whether the rehearsal itself was complete.
-fn finished(facts: &CopyFacts, lacks_snapshot: bool, names: &Names, found: &mut Findings) {
+fn finished(facts: &CopyFacts, seen: &RehearsalFacts, names: &Names, found: &mut Findings) {
+    let lacks_snapshot = seen.lacks_snapshot;
     let was_restored = facts.before.is_some() || !facts.steps.is_empty() || !facts.isolation.is_empty();
     if let (false, message) = rollback::isolation(facts)
         && was_restored
@@ -146,7 +147,7 @@ fn finished(facts: &CopyFacts, lacks_snapshot: bool, names: &Names, found: &mut 
             (Cause::Server, CopyStage::Upgrade) => {
                 (Fail, "The new version failed", "Do not upgrade before this is explained.")
             }
-            (_, CopyStage::WayBack) => (Pass, "The way back was not tested to its end", ""),
+            (_, CopyStage::WayBack) => (Pass, "The rollback was not tested to its end", ""),
             (Cause::Server, _) => (
                 Inconclusive,
                 "The old version already failed in the sandbox, so nothing was upgraded",
@@ -165,7 +166,9 @@ fn finished(facts: &CopyFacts, lacks_snapshot: bool, names: &Names, found: &mut 
         };
         found.add(verdict, format!("{what}: {}.", names.text(&end.why)), advice);
     }
-    if facts.broken_off.is_none() && !lacks_snapshot && (facts.before.is_none() || facts.after.is_none()) {
+    let proof = seen.plan.as_ref().and_then(|plan| plan.proof.as_ref());
+    let has_ended_early = facts.broken_off.is_some() || proof.is_some_and(Proof::has_failed);
+    if !has_ended_early && !lacks_snapshot && (facts.before.is_none() || facts.after.is_none()) {
         let what = "The cluster was not looked at both before and after the upgrade.";
         found.add(Inconclusive, what, "Rehearse again.");
     }

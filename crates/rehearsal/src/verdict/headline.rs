@@ -1,8 +1,11 @@
-//! One sentence for the person who decides.
+//! The headline for the person who decides.
 
 use super::findings::listed;
 use vaultquake_model::{ResourceKind, Verdict, counted, thousands};
-use vaultquake_rehearsal_model::{ClientReport, RehearsalReport, Rehearsed, Seen, UpgradeReport};
+use vaultquake_rehearsal_model::platform::Platform;
+use vaultquake_rehearsal_model::{
+    ClientReport, Proof, RehearsalReport, Rehearsed, Seen, UpgradePlan, UpgradeReport,
+};
 
 pub(super) fn headline(report: &RehearsalReport) -> String {
     let copy = &report.copy;
@@ -35,7 +38,7 @@ pub(super) fn headline(report: &RehearsalReport) -> String {
         return through;
     }
     let verdict = match (copy.verdict, copy.findings.first()) {
-        (Verdict::Pass, _) => passed(report, &step),
+        (Verdict::Pass, _) => passed(report, &step) + &report.plan.as_ref().map(proof).unwrap_or_default(),
         (Verdict::Fail, _) if !against.is_empty() => against.join(" "),
         (_, Some(first)) => first.what.clone(),
         (_, None) => format!("Nothing is known about {step}."),
@@ -44,6 +47,23 @@ pub(super) fn headline(report: &RehearsalReport) -> String {
         Some(undecided) if copy.verdict == Verdict::Inconclusive => format!("{undecided} {verdict}"),
         Some(undecided) => format!("{verdict} {undecided}"),
         None => verdict,
+    }
+}
+
+/// Begins with a blank, because it follows another sentence.
+fn proof(plan: &UpgradePlan) -> String {
+    let has_step = plan.cluster.nodes.len() > 1 && !matches!(plan.cluster.platform, Some(Platform::Other(_)));
+    match &plan.proof {
+        Some(Proof::Platform(trial)) => {
+            format!(" The steps and the rollback ran on a copy of {}.", trial.platform)
+        }
+        Some(Proof::OnTheDay { .. }) if has_step => {
+            " Your platform was not run, so a step proves on the day that \
+            the upgraded nodes can lead, before the leader is touched."
+                .to_owned()
+        }
+        Some(Proof::OnTheDay { .. }) => " Your platform was not run.".to_owned(),
+        None => String::new(),
     }
 }
 
@@ -87,7 +107,7 @@ fn broken(report: &UpgradeReport) -> Option<String> {
 fn passed(report: &RehearsalReport, step: &str) -> String {
     if report.plan.is_some() && report.clients.is_none() {
         return format!(
-            "The steps of {step} work with made-up data. Without a snapshot, nobody knows whether your mounts, \
+            "With made-up data, {step} works. Without a snapshot, nobody knows whether your mounts, \
              plugins, policies and clients survive it."
         );
     }

@@ -10,7 +10,7 @@ pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names
     let from = &facts.from;
     let to = &facts.to;
     let only_snapshot = format!(
-        "The only way back is the snapshot from before the upgrade, and it lacks everything written since. \
+        "The only rollback is the snapshot from before the upgrade, and it lacks everything written since. \
          Take one right before you start, and keep the programs of {} {}.",
         from.product, from.version
     );
@@ -19,7 +19,7 @@ pub(super) fn way_back(facts: &CopyFacts, old: Option<&Inventory>, names: &Names
     match &facts.way_back {
         RollbackResult::NotTried if from.product != to.product => closed(""),
         RollbackResult::NotTried => {
-            unknown("Not tried. Take a snapshot right before the upgrade and treat it as the only way back.")
+            unknown("Not tried. Take a snapshot right before the upgrade and treat it as the only rollback.")
         }
         RollbackResult::Refused { why: reason } => {
             closed(&format!("The old version does not open the store any more: {}. ", names.text(reason)))

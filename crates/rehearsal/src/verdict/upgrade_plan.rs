@@ -1,10 +1,12 @@
-//! What the steps and the way back mean for the verdict.
+//! What the steps and the rollback mean for the verdict.
 
 use super::findings::{Findings, listed};
 use super::redact::Names;
-use vaultquake_model::{PlannedNode, RollbackMethod, Verdict};
+use vaultquake_model::{PlannedNode, RollbackMethod, Verdict, VersionCost};
 use vaultquake_rehearsal_model::platform::Platform;
-use vaultquake_rehearsal_model::{CopyFinding, RehearsalFacts, RehearsalReport, UpgradePlan, WayBackRow};
+use vaultquake_rehearsal_model::{
+    CopyFinding, Procedure, Proof, RehearsalFacts, RehearsalReport, UpgradePlan, WayBackRow,
+};
 
 pub(super) fn judge(
     seen: &RehearsalFacts,
@@ -23,6 +25,35 @@ pub(super) fn judge(
     if seen.lacks_snapshot {
         plan.procedure.cluster_id = None;
     }
+    if !matches!(plan.proof, Some(Proof::Platform(_))) {
+        judge_turns(&mut plan, report, found);
+    }
+    way_back(&mut plan, &mut report.copy.way_back, seen.lacks_snapshot, found);
+    plan.cost = seen.cost;
+    if let Some(Proof::Platform(trial)) = plan.proof.clone() {
+        // What was observed comes before what a rule predicts.
+        found.obstacles.splice(..0, trial.findings);
+        plan.procedure = Procedure { cluster_id: plan.procedure.cluster_id, ..trial.procedure };
+        plan.outages = trial.outages;
+        plan.cost = [trial.cost, seen.cost].into_iter().flatten().rev().max_by_key(VersionCost::is_slower);
+    } else if plan.cluster.nodes.len() == 1 {
+        found.add_obstacle(
+            "proof".into(),
+            "Nothing proves that your node serves with the new version before it is stopped, because your \
+             platform was not run and the cluster has no standby."
+                .into(),
+            "Try the steps on a test machine that is built from the same files, and then accept this.",
+        );
+    }
+    if let Some(cost) = plan.cost.filter(VersionCost::is_slower) {
+        let what = format!("The new version is slower under the same load: {}.", cost.in_words());
+        let advice = "See that your nodes have that much to spare, and then accept this.".to_owned();
+        found.obstacles.push(("slowdown".into(), CopyFinding { verdict: Verdict::Fail, what, advice }));
+    }
+    report.plan = Some(plan);
+}
+
+fn judge_turns(plan: &mut UpgradePlan, report: &RehearsalReport, found: &mut Findings) {
     // Nodes that are too few for a quorum elect at every restart.
     if plan.procedure.turns.last().is_some_and(|last| !last.led) && plan.cluster.nodes.len() > 2 {
         let what = "The leadership moved before the leader's turn, so the last step was not measured.";
@@ -37,8 +68,6 @@ pub(super) fn judge(
             "Read `report.html`, and rehearse again.",
         );
     }
-    way_back(&mut plan, &mut report.copy.way_back, seen.lacks_snapshot, found);
-    report.plan = Some(plan);
 }
 
 fn way_back(plan: &mut UpgradePlan, row: &mut WayBackRow, lacks_snapshot: bool, found: &mut Findings) {
@@ -46,8 +75,8 @@ fn way_back(plan: &mut UpgradePlan, row: &mut WayBackRow, lacks_snapshot: bool, 
         match (rollback.by, &rollback.error) {
             (RollbackMethod::Snapshot, None) => {}
             (RollbackMethod::Snapshot, Some(error)) => found.add_obstacle(
-                "the way back".into(),
-                format!("The way back by the snapshot failed: {error}."),
+                "the rollback".into(),
+                format!("The rollback with the snapshot failed: {error}."),
                 "Read `logs/*.way-back.log`. Do not upgrade before you have restored a snapshot.",
             ),
             (RollbackMethod::OldProgram, Some(error)) => {

@@ -1,12 +1,12 @@
 //! Docker Compose, where a new image needs a new container.
 
 use super::setting::path_word;
-use super::{Action, Commands, Node, Setting, Side, list_nodes, move_store};
+use super::{Action, Commands, FIND_SERVER, Node, Setting, Side, list_nodes, move_store};
 use vaultquake_model::shell_quote;
 use vaultquake_rehearsal_model::platform::ComposeProject;
 
 /// The name of the container into which a snapshot is restored.
-const ALONE: &str = "restoring-snapshot";
+pub const LONE_CONTAINER: &str = "restoring-snapshot";
 
 pub struct Compose<'s> {
     pub setting: &'s Setting<'s>,
@@ -24,10 +24,22 @@ impl Compose<'_> {
         self.setting.nodes.iter().map(|node| self.target(node)).collect::<Vec<_>>().join(" ")
     }
 
+    /// The service of the node, and its sidecars. A sidecar loses its network with the container that it
+    /// shares.
+    fn with_sidecars(&self, node: &Node) -> String {
+        let own = self.project.sidecars.iter().filter(|(_, of)| node.planned.service.as_ref() == Some(of));
+        own.fold(self.target(node), |services, (sidecar, _)| format!("{services} {}", shell_quote(sidecar)))
+    }
+
+    fn all_with_sidecars(&self) -> String {
+        self.setting.nodes.iter().map(|node| self.with_sidecars(node)).collect::<Vec<_>>().join(" ")
+    }
+
     fn with_balancers(&self, verb: &str) -> Vec<String> {
         self.project
             .balancers
             .iter()
+            .filter(|service| !self.project.sidecars.contains_key(*service))
             .map(|service| self.compose(&format!("{verb} {}", shell_quote(service))))
             .collect()
     }
@@ -42,6 +54,14 @@ impl Commands for Compose<'_> {
     fn functions(&self) -> Vec<String> {
         let send = self.setting.send_in_container(&self.compose("exec -T \"$1\""), |node| self.target(node));
         vec![list_nodes([self.services()]), send]
+    }
+
+    /// The images of Vault before 2.0 start as root, and change the user afterwards.
+    fn as_server(&self) -> String {
+        let ids = r#"sed -n "s/^[UG]id:.\([0-9]*\).*/\1/p" $server/status"#;
+        let of_server = self.compose(&format!("exec -T \"$1\" sh -c '{FIND_SERVER}\n  {ids}' </dev/null"));
+        let run = self.compose("exec -T --user \"${ids/$'\\n'/:}\" \"$1\" sh");
+        format!("local ids\nids=$({of_server}) &&\n  {run}")
     }
 
     fn peer_address(&self, node: &Node) -> String {
@@ -65,7 +85,7 @@ impl Commands for Compose<'_> {
     }
 
     fn restart(&self, node: &Node, _side: Side, pause: Option<String>) -> Vec<String> {
-        let service = self.target(node);
+        let service = self.with_sidecars(node);
         let stop = pause.map(|pause| [self.compose(&format!("stop {service}")), pause]);
         stop.into_iter().flatten().chain([self.compose(&format!("up -d --no-deps {service}"))]).collect()
     }
@@ -76,14 +96,14 @@ impl Commands for Compose<'_> {
 
     fn require_stopped(&self) -> Vec<String> {
         let running = format!(
-            "{}; docker ps --all --quiet --filter name={ALONE}",
+            "{}; docker ps --all --quiet --filter name={LONE_CONTAINER}",
             self.compose(&format!("ps --quiet {}", self.services()))
         );
         vec![format!("within 0 test -z \"$({running})\"")]
     }
 
     fn stop_all(&self) -> Vec<String> {
-        vec![self.compose(&format!("stop {}", self.services()))]
+        vec![self.compose(&format!("stop {}", self.all_with_sidecars()))]
     }
 
     fn put_stores_aside(&self) -> Option<Vec<String>> {
@@ -108,15 +128,22 @@ impl Commands for Compose<'_> {
     /// it.
     fn start_alone(&self) -> (Vec<String>, String) {
         let service = self.target(&self.setting.nodes[0]);
-        (vec![self.compose(&format!("run --detach --no-deps --name {ALONE} {service} </dev/null"))], service)
+        (
+            vec![
+                self.compose(&format!("run --detach --no-deps --name {LONE_CONTAINER} {service} </dev/null")),
+            ],
+            service,
+        )
     }
 
     fn stop_alone(&self) -> Vec<String> {
-        vec![format!("if docker stop {ALONE} 2>/dev/null; then docker rm {ALONE}; fi")]
+        vec![format!(
+            "if docker stop {LONE_CONTAINER} 2>/dev/null; then docker rm --volumes {LONE_CONTAINER}; fi"
+        )]
     }
 
     fn start_all(&self) -> Vec<String> {
-        vec![self.compose(&format!("up -d --no-deps {}", self.services()))]
+        vec![self.compose(&format!("up -d --no-deps {}", self.all_with_sidecars()))]
     }
 
     fn log(&self) -> String {

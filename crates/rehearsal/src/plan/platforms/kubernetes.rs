@@ -56,6 +56,8 @@ impl Kubernetes<'_> {
         self.setting.version(side) + &ending.map(|ending| format!("-{ending}")).unwrap_or_default()
     }
 
+    /// Helm 4 refuses to overwrite the `caBundle` that the injector has written, unless it is forced to. It
+    /// accepts that option only for a release that it applies on the server's side.
     fn set_values(&self, release: &HelmRelease) -> String {
         let name = self.known_or(&release.name, "RELEASE", "The name of the Helm release");
         let namespace = release.namespace.as_deref().map_or_else(|| self.namespace(), shell_quote);
@@ -64,37 +66,42 @@ impl Kubernetes<'_> {
             Some((chart, repository)) => format!("{} --repo {}", shell_quote(chart), shell_quote(repository)),
             None => self.setting.variables.word("CHART", "The chart, as `helm upgrade` takes it"),
         };
-        let body = [
-            "local installed".to_owned(),
-            format!("installed=$({helm} get metadata {name} | sed -n 's/^VERSION: //p' | grep .) &&"),
-            format!("  {helm} upgrade {name} {chart} \\\n    --version \"$installed\" --reuse-values \"$@\""),
-        ];
-        function("set_values", body)
+        let body = format!(
+            r#"local about installed force=
+about=$({helm} get metadata {name}) &&
+  installed=$(sed -n 's/^VERSION: //p' <<<"$about" | grep .) || return
+! grep -q '^APPLY_METHOD: server-side' <<<"$about" || force=--force-conflicts
+{helm} upgrade {name} {chart} \
+  --version "$installed" --reuse-values $force "$@""#
+        );
+        function("set_values", [body])
     }
 
-    /// A pod like one of the StatefulSet, but without labels, so that no service leads to it. `$2` changes
-    /// its container.
+    /// A pod like one of the StatefulSet, with its annotations and labels, which can give it access to the
+    /// KMS. It lacks the labels by which a service finds the servers: `component` in the official charts, and
+    /// else those of the selector. `$2` changes its container.
     fn lone_pod(&self) -> String {
         let volume =
             |claim: &String| format!("{{name: {claim}, persistentVolumeClaim: {{claimName: {claim}-$1}}}}");
         let volumes: Vec<_> = self.set.claims.iter().map(volume).collect();
         let container = self.container().replace('"', "");
+        // Without the dashes, `kubectl` takes it for JSON.
         let patch = format!(
-            "spec: {{hostname: $1, volumes: [{}], containers: [{{name: {container}${{2-}}}}]}}",
+            "--- {{metadata: {{name: $1, labels: $dropped}},\n      \
+             spec: {{hostname: $1, volumes: [{}], containers: [{{name: {container}${{2-}}}}]}}}}",
             volumes.join(", ")
         );
-        let pod = r#"'{"apiVersion":"v1","kind":"Pod","metadata":{"name":"%s"},"spec":%s}'"#;
+        let dropped = r#"local dropped='{component: null}'
+spec_has selector.matchLabels.component . >/dev/null || dropped=$(spec selector.matchLabels | sed 's/:"[^"]*"/: null/g')"#;
         let create = format!(
-            "printf {pod} \"$1\" \"$(spec template.spec)\" |\n  {} |\n  {}",
+            "spec template | sed 's/^{{/{{\"apiVersion\":\"v1\",\"kind\":\"Pod\",/' |\n  {} |\n  {}",
             self.kubectl(&format!("patch --local -f - -o json \\\n    -p \"{patch}\"")),
             self.kubectl("create -f -")
         );
         let runs = self.kubectl(&format!("exec \"$1\" -c {} -- true", self.container()));
         let earlier = self.delete_pod("\"$1\" --ignore-not-found");
-        function(
-            "lone_pod",
-            [in_turn([IS_SCALED_AWAY.to_owned(), earlier, create, format!("within 300 {runs}")])],
-        )
+        let steps = in_turn([IS_SCALED_AWAY.to_owned(), earlier, create, format!("within 300 {runs}")]);
+        function("lone_pod", [dropped.to_owned(), steps])
     }
 
     /// With Helm 4, a field that `kubectl` has written can make a later `helm upgrade` fail. Vault's charts
@@ -128,8 +135,16 @@ impl Kubernetes<'_> {
                 let name = self.known_or(name, "FLUX_NAME", &format!("The name of the {kind} of Flux"));
                 let namespace =
                     self.known_or(namespace, "FLUX_NAMESPACE", &format!("The namespace of that {kind}"));
-                let verb = if holds { "suspend" } else { "resume" };
-                Some(format!("flux --context {context} -n {namespace} {verb} {} {name}", shell_quote(kind)))
+                let on = format!("--context {context} -n {namespace}");
+                let object = format!("{} {name}", shell_quote(kind));
+                // `flux suspend` exits with 0 also if it has failed.
+                let is_held =
+                    format!("kubectl {on} get {object} -o 'jsonpath={{.spec.suspend}}' | grep -x true");
+                Some(if holds {
+                    format!("flux {on} suspend {object} &&\n{is_held}")
+                } else {
+                    format!("flux {on} resume {object}")
+                })
             }
             Applier::Unknown | Applier::Kubectl | Applier::Helm(_) => None,
         }
@@ -162,11 +177,20 @@ impl Kubernetes<'_> {
             Applier::Unknown => {
                 Some(vec![self.setting.variables.command("APPLY", "The command that applies your files")])
             }
-            Applier::ArgoCd { application, syncs_itself: false, .. } => {
-                let name = self.application(application);
-                Some([commit(), vec![format!("argocd app sync {name}")]].concat())
+            Applier::ArgoCd { application, syncs_itself, unsynced_file, .. } => {
+                let mut lines = commit();
+                // Argo CD renders the Application that is in the cluster, and not the one in the repository.
+                if unsynced_file.as_ref().is_some_and(|file| self.setting.edits(file)) {
+                    let meaning =
+                        "The command that applies the Application itself, or syncs the one above it";
+                    lines.push(self.setting.variables.command("APPLY_APPLICATION", meaning));
+                }
+                if !syncs_itself {
+                    lines.push(format!("argocd app sync {}", self.application(application)));
+                }
+                Some(lines)
             }
-            Applier::ArgoCd { .. } | Applier::Flux { .. } => Some(commit()),
+            Applier::Flux { .. } => Some(commit()),
         }
     }
 
@@ -197,6 +221,10 @@ impl Commands for Kubernetes<'_> {
         functions
     }
 
+    fn as_server(&self) -> String {
+        self.kubectl(&format!("exec -i \"$1\" -c {} -- sh", self.container()))
+    }
+
     fn peer_address(&self, node: &Node) -> String {
         let service =
             self.set.headless_service.as_deref().map_or("\"$(spec serviceName)\"".to_owned(), shell_quote);
@@ -204,7 +232,21 @@ impl Commands for Kubernetes<'_> {
     }
 
     fn preconditions(&self) -> Vec<String> {
-        vec!["within 0 spec_has updateStrategy.type OnDelete".to_owned()]
+        let mut lines = vec!["within 0 spec_has updateStrategy.type OnDelete".to_owned()];
+        let verbs = ["delete pods", "create pods", "patch statefulsets"];
+        lines.extend(verbs.map(|verb| self.kubectl(&format!("auth can-i {verb}"))));
+        let push = "git push --dry-run".to_owned();
+        match &self.set.applier {
+            // Its output can contain secrets.
+            Applier::Helm(_) => lines.push("set_values --dry-run=server >/dev/null".to_owned()),
+            Applier::ArgoCd { application, syncs_itself: false, .. } => {
+                lines.extend([push, format!("argocd app get {}", self.application(application))])
+            }
+            Applier::ArgoCd { .. } => lines.push(push),
+            Applier::Flux { .. } => lines.extend([push, "flux version --client".to_owned()]),
+            Applier::Kubectl | Applier::Unknown => {}
+        }
+        lines
     }
 
     fn set_version(&self, side: Side) -> Action {

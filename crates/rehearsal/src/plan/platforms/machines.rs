@@ -1,6 +1,6 @@
 //! Machines with SSH and systemd, which are upgraded in place or replaced by hand.
 
-use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side, list_nodes, move_store};
+use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side, as_server_over, list_nodes, move_store};
 use vaultquake_model::shell_quote;
 use vaultquake_rehearsal_model::UpgradeMethod;
 
@@ -72,10 +72,10 @@ impl Machines<'_> {
         let setting = self.setting;
         let command =
             setting.own_word("INSTALL", side, "installs {} on a node as root, and does not start it");
-        let mut lines = vec![format!("ssh {} sudo sh -e <<<{command}", self.host(node))];
         if !setting.is_a_move() {
-            return lines;
+            return vec![format!("install_on {} {command}", self.host(node))];
         }
+        let mut lines = vec![format!("ssh {} sudo sh -e <<<{command}", self.host(node))];
         let user = setting.product(side).name();
         if side == Side::New && !setting.cluster.has_new_files {
             let config = setting.variables.word("VAULT_CONFIG", "The configuration file of Vault on a node");
@@ -88,6 +88,23 @@ impl Machines<'_> {
         let files = setting.variables.words("SERVER_FILES", meaning);
         lines.push(self.sudo(node, &format!("chown -R {user}:{user} {} {files}", self.remote_store(node))));
         lines
+    }
+
+    /// `install_on HOST COMMAND`. A new file lacks the capabilities of the old one, such as that to lock
+    /// memory.
+    fn install_on(&self) -> String {
+        let unit = self.unit(Side::Old);
+        format!(
+            r#"install_on() {{
+  ssh "$1" sudo sh -e <<END
+binary() {{ systemctl show -p ExecStart {unit} | sed -n 's/^[^ ]* path=\([^ ]*\).*/\1/p' | xargs -r realpath; }}
+capabilities=\$(getcap "\$(binary)" 2>/dev/null | cut -d' ' -f2-)
+( $2
+) </dev/null
+[ -z "\$capabilities" ] || [ -n "\$(getcap "\$(binary)")" ] || setcap "\$capabilities" "\$(binary)"
+END
+}}"#
+        )
     }
 
     /// The servers of the team's HAProxy, if its admin socket can take them out.
@@ -121,7 +138,18 @@ impl Commands for Machines<'_> {
         if self.is_replaced() {
             functions.push(REMOVE_PEER.to_owned());
         }
+        if !self.setting.is_a_move() {
+            functions.push(self.install_on());
+        }
         functions
+    }
+
+    fn as_server(&self) -> String {
+        let Setting { nodes, upgraded_nodes, .. } = self.setting;
+        let new_machines = if self.is_replaced() { &upgraded_nodes[..] } else { &[] };
+        let case = |node: &Node| format!("  {}) host={};;\n", self.target(node), self.host(node));
+        let cases: String = nodes.iter().chain(new_machines).map(case).collect();
+        format!("local host\ncase $1 in\n{cases}esac\n{}", as_server_over("ssh \"$host\""))
     }
 
     fn peer_address(&self, node: &Node) -> String {
@@ -131,7 +159,8 @@ impl Commands for Machines<'_> {
     fn preconditions(&self) -> Vec<String> {
         let runs = format!("systemctl is-active {}", self.unit(Side::Old));
         let waiting = self.setting.nodes.iter().filter(|node| !node.planned.is_upgraded);
-        waiting.map(|node| self.sudo(node, &runs)).collect()
+        let program = format!("{} version", self.setting.product(Side::Old).binary());
+        [program].into_iter().chain(waiting.map(|node| self.sudo(node, &runs))).collect()
     }
 
     fn set_version(&self, _side: Side) -> Action {

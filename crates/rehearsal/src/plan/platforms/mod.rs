@@ -6,6 +6,7 @@ mod machines;
 mod scaling_group;
 mod setting;
 
+pub use compose::LONE_CONTAINER;
 pub use setting::{Node, Setting, Side};
 
 use super::script::{Script, function, printed_done};
@@ -15,6 +16,14 @@ use vaultquake_rehearsal_model::platform::Platform;
 
 /// `remove_peer ID`, for the platforms that replace machines.
 const REMOVE_PEER: &str = r#"remove_peer() { on "$(leader)" operator raft remove-peer "$1"; }"#;
+
+/// Lines for `sh` that set `server` to the folder of the server's process in `/proc`, or exit. They have no
+/// single quote.
+pub const FIND_SERVER: &str = r#"for server in /proc/[0-9]*; do
+  grep -sqE "^(vault|bao)" $server/comm && [ "$(tr "\0" "\n" <$server/cmdline | sed -n 2p)" = server ] && break
+  server=
+done
+[ -n "$server" ] || { echo "No server runs there." >&2; exit 1; }"#;
 
 /// Lines for a shell, with the sentences that an operator needs for them.
 #[derive(Default)]
@@ -36,10 +45,14 @@ pub trait Commands {
     /// one with `TOKEN` and with its standard input. Any further functions are the platform's own.
     fn functions(&self) -> Vec<String>;
 
+    /// The body of `as_server TARGET`, which runs the shell script on its standard input as the server's
+    /// user, and with the server's view of the files.
+    fn as_server(&self) -> String;
+
     /// The address at which the other nodes reach it.
     fn peer_address(&self, node: &Node) -> String;
 
-    /// Checks that the later commands will find what they name.
+    /// Tries each tool of the later commands, and checks that they will find what they name.
     fn preconditions(&self) -> Vec<String>;
 
     /// Makes this the version of the nodes that start from now on. No running node restarts.
@@ -66,7 +79,7 @@ pub trait Commands {
     /// Leaves the platform and the files as they are on other days, with this version.
     fn finish(&self, side: Side) -> Action;
 
-    /// What the way back can do while the cluster still serves.
+    /// What the rollback can do while the cluster still serves.
     fn prepare_way_back(&self) -> Action {
         Action::new("", self.set_version(Side::Old).lines)
     }
@@ -161,14 +174,36 @@ impl Action {
     }
 }
 
-/// HAProxy reports an error only by its response.
-pub fn tell_haproxy(socket: &str) -> String {
-    let body = [
-        "local response".to_owned(),
-        format!("response=$(echo \"$1\" | {socket}) || return"),
-        "[ -z \"$response\" ] || { echo \"$response\" >&2; return 1; }".to_owned(),
+/// `tell_haproxy COMMAND`, and `haproxy_reaches BACKEND/SERVER`. HAProxy reports an error only by its
+/// response.
+pub fn haproxy_functions(socket: &str) -> [String; 3] {
+    let tell = [
+        "local response",
+        "response=$(ask_haproxy \"$1\") || return",
+        "[ -z \"$response\" ] || { echo \"$response\" >&2; return 1; }",
     ];
-    function("tell_haproxy", body)
+    let reaches = [
+        "local checks",
+        "checks=$(ask_haproxy 'show stat' | grep -F \"${1/\\//,},\" | cut -d, -f2,37 | grep .) &&",
+        "  echo \"The health check of HAProxy for $1: $checks\" && ! grep -E ',.*(CON|TOUT|RSP|ERR)' <<<\"$checks\"",
+    ];
+    [
+        function("ask_haproxy", [format!("echo \"$1\" | {socket}")]),
+        function("tell_haproxy", tell),
+        function("haproxy_reaches", reaches),
+    ]
+}
+
+/// The body of `as_server` for a machine. `ssh` is the command that leads to it. A unit of systemd can give
+/// the server other mounts than the machine has.
+fn as_server_over(ssh: &str) -> String {
+    format!(
+        r#"local enter='{FIND_SERVER}
+  set -- $(grep ^Uid: $server/status) $(grep ^Gid: $server/status) $(grep ^Groups: $server/status)
+  user=$2 group=$7 && shift 11 &&
+  exec nsenter -t ${{server#/proc/}} -m setpriv --reuid $user --regid $group --groups $(echo $group $* | tr " " ,) sh'
+{ssh} "sudo sh -c '$enter'""#
+    )
 }
 
 fn list_nodes(targets: impl IntoIterator<Item = String>) -> String {

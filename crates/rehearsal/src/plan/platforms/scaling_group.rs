@@ -5,7 +5,7 @@
 //! refresh.
 
 use super::setting::path_word;
-use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side};
+use super::{Action, Commands, Node, REMOVE_PEER, Setting, Side, as_server_over};
 use crate::plan::script::{function, if_then, in_turn};
 use vaultquake_rehearsal_model::platform::ScalingGroup;
 
@@ -13,7 +13,7 @@ use vaultquake_rehearsal_model::platform::ScalingGroup;
 const PROCESSES: &str = "AlarmNotification AZRebalance InstanceRefresh ReplaceUnhealthy ScheduledActions";
 const MACHINE_STARTS_S: u64 = 900;
 
-const FUNCTIONS: [&str; 6] = [
+const FUNCTIONS: [&str; 7] = [
     r#"nodes() { machines | cut -f1; }"#,
     r#"runs() { [ "$(nodes | wc -l)" -eq "$1" ]; }"#,
     r#"down() { [ -z "$(status "$1")" ]; }"#,
@@ -22,9 +22,15 @@ const FUNCTIONS: [&str; 6] = [
     awk -v address="$1:" -v name="ip-${1//./-}." 'index($2, address) == 1 || index($2, name) == 1 { print $1 }' | grep .
 }"#,
     REMOVE_PEER,
+    // A machine from the fullest zone comes first. Otherwise the group would later end a voter to even them
+    // out.
+    r#"by_zone() {
+  machines | awk '{ address[NR] = $1; zone[NR] = $3; count[$3]++ }
+    END { for (row = 1; row <= NR; row++) print count[zone[row]], address[row] }' | sort -snrk1,1 | cut -d' ' -f2
+}"#,
     r#"next_with() {
   local node
-  for node in $(nodes); do has "$node" "version:$1" && ! has "$node" is_self:true && echo "$node" && return; done
+  for node in $(by_zone); do has "$node" "version:$1" && ! has "$node" is_self:true && echo "$node" && return; done
   leads "$1" && leader
 }"#,
 ];
@@ -64,26 +70,58 @@ impl Group<'_> {
         self.setting.nodes.len()
     }
 
-    /// A group that names `$Latest` follows by itself, and Terraform would see a number as a change.
-    fn follow_template(&self) -> String {
-        let of_group = self.aws(&format!(
+    /// Prints a part of the group's description.
+    fn describe(&self, query: &str) -> String {
+        self.aws(&format!(
             "autoscaling describe-auto-scaling-groups --auto-scaling-group-names {} \\\n  \
-             --query 'AutoScalingGroups[0].LaunchTemplate.[LaunchTemplateId,Version]' --output text",
+             --query 'AutoScalingGroups[0].{query}' --output text",
             self.name()
-        ));
-        let latest = self.aws(
+        ))
+    }
+
+    /// A group that names `$Latest` or `$Default` follows by itself, and Terraform would see a number as a
+    /// change.
+    fn follow_template(&self) -> String {
+        let versions = self.aws(
             "ec2 describe-launch-templates --launch-template-ids \"$id\" \\\n  \
-             --query 'LaunchTemplates[0].LatestVersionNumber' --output text",
+             --query 'LaunchTemplates[0].[LatestVersionNumber,DefaultVersionNumber]' --output text",
         );
-        let body = [
-            "local id version".to_owned(),
-            format!("read -r id version < <({of_group}) || return"),
-            "[ \"$version\" != '$Latest' ] || return 0".to_owned(),
-            format!("version=$({latest}) &&"),
-            "  group update-auto-scaling-group --launch-template \"LaunchTemplateId=$id,Version=$version\""
-                .to_owned(),
-        ];
-        function("follow_template", body)
+        let body = format!(
+            r#"local id version latest default
+read -r id version < <({}) &&
+  read -r latest default < <({versions}) || return
+case $version in
+  '$Latest') ;;
+  '$Default') [ "$default" = "$latest" ] || {{ echo "Make version $latest the default of the template."; return 1; }};;
+  *) group update-auto-scaling-group --launch-template "LaunchTemplateId=$id,Version=$latest";;
+esac"#,
+            self.describe("LaunchTemplate.[LaunchTemplateId,Version]")
+        );
+        function("follow_template", [body])
+    }
+
+    /// `hold_group` and `free_group`. A file keeps the processes that the team had suspended before, because
+    /// the shell may be lost.
+    fn hold_and_free(&self) -> [String; 2] {
+        let file = format!("suspended-before-{}.txt", self.setting.snapshot_prefix());
+        let hold = format!(
+            "[ -e {file} ] || {{ {} >{file}.part && mv {file}.part {file}; }} &&\n  \
+             group suspend-processes --scaling-processes {PROCESSES}",
+            self.describe("SuspendedProcesses[].ProcessName")
+        );
+        let free = format!(
+            r#"local process zone counts
+[ -e {file} ] || return 0
+counts=$(for zone in $({}); do machines | cut -f3 | grep -cx "$zone"; done | sort -n)
+grep -qw AZRebalance {file} || [ $(($(tail -n 1 <<<"$counts") - $(head -n 1 <<<"$counts"))) -le 1 ] ||
+  {{ echo 'The zones are uneven, so the group would end a voter. Replace a machine of the fullest zone first.'; return 1; }}
+for process in {PROCESSES}; do
+  grep -qw $process {file} || group resume-processes --scaling-processes $process || return
+done
+rm {file}"#,
+            self.describe("AvailabilityZones")
+        );
+        [function("hold_group", [hold]), function("free_group", [free])]
     }
 
     fn add_machine(&self) -> String {
@@ -119,7 +157,7 @@ impl Commands for Group<'_> {
             self.aws(&format!("autoscaling \"$1\" --auto-scaling-group-name {} \"${{@:2}}\"", self.name()));
         let machines = self.aws(&format!(
             "ec2 describe-instances --output text \\\n  --filters Name=tag:aws:autoscaling:groupName,Values={} \
-             Name=instance-state-name,Values=running \\\n  --query 'sort_by(Reservations[].Instances[], &LaunchTime)[].[PrivateIpAddress,InstanceId]'",
+             Name=instance-state-name,Values=running \\\n  --query 'sort_by(Reservations[].Instances[], &LaunchTime)[].[PrivateIpAddress,InstanceId,Placement.AvailabilityZone]'",
             self.name()
         ));
         let mut functions = vec![
@@ -130,7 +168,14 @@ impl Commands for Group<'_> {
         ];
         functions.extend(FUNCTIONS.map(str::to_owned));
         functions.extend([self.follow_template(), self.add_machine(), self.terminate()]);
+        functions.extend(self.hold_and_free());
         functions
+    }
+
+    fn as_server(&self) -> String {
+        let meaning =
+            "A command that takes the address of a machine and a line for its shell, such as ssh -l admin";
+        as_server_over(&format!("{} \"$1\"", self.setting.variables.words("REMOTE_SHELL", meaning)))
     }
 
     fn peer_address(&self, _node: &Node) -> String {
@@ -138,7 +183,7 @@ impl Commands for Group<'_> {
     }
 
     fn preconditions(&self) -> Vec<String> {
-        vec!["within 0 raft_id \"$(leader)\"".to_owned()]
+        vec![self.terraform("version"), "within 0 raft_id \"$(leader)\"".to_owned()]
     }
 
     fn set_version(&self, side: Side) -> Action {
@@ -146,7 +191,7 @@ impl Commands for Group<'_> {
             || vec![self.setting.own_command("SET", side, "changes your files to {}, and applies nothing")];
         let meaning = "The address of the launch template in Terraform";
         let template = self.setting.variables.known_or(self.group.template.as_deref(), "TEMPLATE", meaning);
-        let mut lines = vec![format!("group suspend-processes --scaling-processes {PROCESSES}")];
+        let mut lines = vec!["hold_group".to_owned()];
         lines.extend(self.setting.edit_files(side).unwrap_or_else(by_operator));
         lines.extend([
             self.terraform(&format!("apply -target={template}")),
@@ -203,7 +248,7 @@ impl Commands for Group<'_> {
         let max = self.group.max_size.unwrap_or(size);
         let lines = vec![
             format!("group update-auto-scaling-group --min-size {min} --max-size {max}"),
-            format!("group resume-processes --scaling-processes {PROCESSES}"),
+            "free_group".to_owned(),
             self.terraform("plan -detailed-exitcode"),
         ];
         let text = "Terraform must find no difference. If it would change the group's `launch_template`, its next apply \
@@ -222,11 +267,7 @@ impl Commands for Group<'_> {
     }
 
     fn stop_all(&self) -> Vec<String> {
-        let members = self.aws(&format!(
-            "autoscaling describe-auto-scaling-groups --auto-scaling-group-names {} \\\n  \
-             --query 'AutoScalingGroups[0].Instances[].InstanceId' --output text",
-            self.name()
-        ));
+        let members = self.describe("Instances[].InstanceId");
         let leave = [
             self.aws("ec2 stop-instances --instance-ids $upgraded"),
             self.aws("ec2 wait instance-stopped --instance-ids $upgraded"),

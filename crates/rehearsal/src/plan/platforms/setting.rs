@@ -2,7 +2,7 @@
 
 use crate::plan::script::{Variables, function};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_model::{PlannedNode, Product, shell_quote};
+use vaultquake_model::{NodeTrust, PlannedNode, Product, shell_quote};
 use vaultquake_rehearsal_model::platform::{Platform, VersionLines};
 use vaultquake_rehearsal_model::{CopyServer, PlannedCluster, UpgradeMethod};
 
@@ -140,11 +140,17 @@ done"#
         Some(function("write_version", [body]))
     }
 
-    /// It names the cluster, so that the pages of two clusters can be followed in one folder.
-    pub fn snapshot_file(&self) -> String {
+    /// How the files of its snapshots begin. It names the cluster, so that the pages of two clusters can be
+    /// followed in one folder.
+    pub fn snapshot_prefix(&self) -> String {
         let name = self.cluster.name.as_deref().unwrap_or("cluster");
         let file = format!("snapshot-{name:.60}-{}", self.from.version);
-        file.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '.', "-") + ".snap"
+        file.replace(|letter: char| !letter.is_ascii_alphanumeric() && letter != '.', "-")
+    }
+
+    /// Whether [`Self::edit_files`] changes this file.
+    pub fn edits(&self, file: &std::path::Path) -> bool {
+        self.version_lines().is_some_and(|found| found.lines.iter().any(|(edited, _)| edited == file))
     }
 
     /// The files that [`Self::edit_files`] changes, as words for the shell.
@@ -201,34 +207,49 @@ done"#
         function("send", [line])
     }
 
+    /// Whether the commands inside containers cannot verify the certificates of the nodes.
+    pub fn skips_verification(&self) -> bool {
+        let is_in_containers = matches!(self.platform, Platform::Compose(_) | Platform::Kubernetes(_));
+        is_in_containers && self.may_use_tls() && self.nodes.iter().any(|node| node.planned.trust.is_none())
+    }
+
+    /// The variables with which the server's program reaches the API of its own node.
+    fn local_variables(&self, node: &Node) -> Vec<String> {
+        let PlannedNode { local_address, trust, .. } = &node.planned;
+        let mut variables: Vec<_> = local_address.iter().map(|address| format!("ADDR={address}")).collect();
+        match trust {
+            _ if !self.may_use_tls() => {}
+            Some(NodeTrust { ca_file, name }) => variables.extend([
+                format!("CACERT={ca_file}"),
+                format!("TLS_SERVER_NAME={name}"),
+                "SKIP_VERIFY=false".to_owned(),
+            ]),
+            None => variables.push("SKIP_VERIFY=true".to_owned()),
+        }
+        variables.iter().map(|variable| shell_quote(&format!("{}_{variable}", self.prefix()))).collect()
+    }
+
     /// `send` for containers, whose own variables may be those of a transit seal. `exec` starts a program in
     /// the container `$1`. The token is in the first line of the input.
     pub fn send_in_container(&self, exec: &str, target: impl Fn(&Node) -> String) -> String {
         let prefix = self.prefix();
-        let addresses: Option<Vec<_>> =
-            self.nodes.iter().map(|node| node.planned.local_address.as_deref()).collect();
-        let choice = match addresses.as_deref() {
-            None => "local address=".to_owned(),
-            Some([first, others @ ..]) if others.iter().all(|other| other == first) => {
-                format!("local address={}", shell_quote(first))
-            }
-            Some(addresses) => {
-                let case = |(node, address): (&Node, &&str)| {
-                    format!("{}) address={};;", target(node), shell_quote(address))
-                };
-                let cases: Vec<_> = self.nodes.iter().zip(addresses).map(case).collect();
-                format!("local address\ncase $1 in {} esac", cases.join(" "))
-            }
+        let of_nodes: Vec<_> = self.nodes.iter().map(|node| self.local_variables(node).join(" ")).collect();
+        let choice = if of_nodes.iter().all(|variables| *variables == of_nodes[0]) {
+            format!("local api=({})", of_nodes[0])
+        } else {
+            let case = |(node, variables)| format!("  {}) api=({variables});;\n", target(node));
+            format!(
+                "local api\ncase $1 in\n{}esac",
+                self.nodes.iter().zip(&of_nodes).map(case).collect::<String>()
+            )
         };
-        let address = if addresses.is_some() { format!(" {prefix}_ADDR=$0") } else { String::new() };
-        // The server's certificate seldom names the address inside its own container.
-        let trust = if self.may_use_tls() { format!(" {prefix}_SKIP_VERIFY=true") } else { String::new() };
         let program = self.product(Side::Old).binary();
         let inside = format!(
-            "read -r timeout token; {prefix}_CLIENT_TIMEOUT=$timeout {prefix}_FORMAT=table {prefix}_TOKEN=$token{address}{trust} exec {program} \"$@\""
+            "unset VAULT_NAMESPACE BAO_NAMESPACE; read -r timeout token\n      \
+             export {prefix}_CLIENT_TIMEOUT=$timeout {prefix}_FORMAT=table {prefix}_TOKEN=$token; exec env \"$@\""
         );
         let send = format!(
-            "{{ echo \"${{VAULT_CLIENT_TIMEOUT:-60}} $TOKEN\"; cat; }} |\n  {exec} \\\n    sh -c '{inside}' \"$address\" \"${{@:2}}\""
+            "{{ echo \"${{VAULT_CLIENT_TIMEOUT:-60}} $TOKEN\"; cat; }} |\n  {exec} \\\n    sh -c '{inside}' \\\n    - \"${{api[@]}}\" {program} \"${{@:2}}\""
         );
         function("send", [choice, send])
     }
