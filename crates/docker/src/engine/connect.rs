@@ -113,6 +113,10 @@ impl Engine {
         self.address.text()
     }
 
+    pub fn is_podman(&self) -> bool {
+        self.features.is_podman
+    }
+
     pub fn info(&self) -> &EngineInfo {
         &self.info
     }
@@ -160,7 +164,7 @@ mod tests {
                 json!([{ "Id": "a", "Names": ["/n1"], "State": "stopped", "Labels": { RUN: "r" } }])
             }
             ["volumes", ..] => json!({}),
-            ["networks", ..] => json!([]),
+            ["networks", ..] | ["json", "images", ..] => json!([]),
             _ => return (404, json!({ "message": "no such container" })),
         };
         (200, body)

@@ -5,10 +5,11 @@ use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use vaultquake_cluster::machine::{FileLock, started_ticks};
 
-/// The labels of everything that we create on the engine, except images.
+/// The labels of everything that a run creates on the engine, except the images that later runs reuse.
 pub(super) const RUN: &str = "vaultquake.run";
 /// The run whose runner container created the object.
 pub(super) const OUTER_RUN: &str = "vaultquake.outer-run";
+pub(super) const OWNS_VOLUMES: &str = "vaultquake.owns-volumes";
 const LOCK: &str = "vaultquake.lock";
 const PID: &str = "vaultquake.pid";
 const STARTED: &str = "vaultquake.pid-started-ticks";
@@ -34,6 +35,12 @@ impl Owner {
     /// A name for an object of this run on the engine.
     pub fn name(&self, what: &str) -> String {
         format!("vq-{}-{what}", self.run_id)
+    }
+
+    /// The labels for an object whose anonymous volumes must go with it. The engine keeps those that a
+    /// container has taken over from an earlier one.
+    pub fn labels_with_volumes(&self) -> HashMap<String, String> {
+        self.labels().into_iter().chain([(OWNS_VOLUMES.to_owned(), "true".to_owned())]).collect()
     }
 
     pub(super) fn labels(&self) -> HashMap<String, String> {

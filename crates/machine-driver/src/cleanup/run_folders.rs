@@ -1,7 +1,7 @@
 //! Cleans one run folder, or all run folders below a folder.
 
 use super::docker_leftovers::clean_made;
-use super::{CleanError, Cleaned};
+use super::{CleanError, Cleaned, OwnedNamespace};
 use jiff::civil::DateTime;
 use std::collections::BTreeSet;
 use std::fs;
@@ -57,6 +57,10 @@ pub async fn clean_run(
     cleaned.did.extend(undone.did);
     cleaned.trouble.extend(undone.trouble);
     clean_made(folder, &mut cleaned).await;
+    match OwnedNamespace::remove(folder) {
+        Ok(names) => cleaned.did.extend(names.iter().map(|name| format!("removed the namespace {name}"))),
+        Err(error) => cleaned.trouble.push(error.into()),
+    }
     let nodes = folder.private().join("nodes");
     if is_plain(&nodes) {
         match unmount_left(&nodes) {
