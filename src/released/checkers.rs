@@ -37,7 +37,7 @@ impl Checker {
             const { assert!(InvariantId::ALL.len() <= [$($index),*].len(), "add an index for the new invariant") };
             match id as usize { $($index => Self::at::<$index>(id),)* _ => unreachable!() }
         }}}
-        one_of!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40 41 42 43)
+        one_of!(0 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20 21 22 23 24 25 26 27 28 29 30 31 32 33 34 35 36 37 38 39 40 41 42 43 44)
     }
 }
 

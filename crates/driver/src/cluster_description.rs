@@ -65,6 +65,9 @@ pub trait ClusterDescription: Send + Sync {
 
 /// The server as far as a name such as `vault@1.21.4` shows it.
 pub fn server_named(name: &str) -> Server {
+    if let Some(image) = name.strip_prefix("image:") {
+        return Server { product: "the image".into(), version: image.into() };
+    }
     let product =
         Product::from_name(name.split(['@', '=']).next().unwrap_or_default()).unwrap_or(Product::OpenBao);
     let version = name.strip_prefix(product.name()).and_then(|rest| rest.strip_prefix('@'));

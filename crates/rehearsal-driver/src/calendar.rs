@@ -46,7 +46,7 @@ pub(super) fn write_calendar(sandbox: &Sandbox, plan: &LookAhead, stop: &Stop) -
         folder.write_whole(name, text.as_bytes())?;
     }
     let shown = plan.out.join(folder.root().file_name().unwrap_or_default());
-    outln!("sheet: {}", shown.join(HTML).display());
+    outln!("report: {}", shown.join(HTML).display());
     outln!("for your calendar: {}", shown.join(ICS).display());
     if let Some(text) = calendar_proposal(&calendar) {
         folder.write_whole(ACCEPT, text.as_bytes())?;

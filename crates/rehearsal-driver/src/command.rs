@@ -3,7 +3,7 @@
 use super::restore::{self, plan_drill, report_broken};
 use super::sandbox_launcher::{CheckedSnapshot, install};
 use super::storage_migration;
-use super::upgrade_setup::{Upgrade, planned, planned_cluster, with_nodes};
+use super::upgrade_setup::{Upgrade, planned, planned_cluster, twin_to_upgrade, with_nodes};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use vaultquake_cluster::machine::process_clock;
@@ -62,6 +62,7 @@ struct Planned {
     twin: Arc<Twin>,
     run: RunPlan,
     is_upgrade: bool,
+    untested_route: Option<String>,
 }
 
 impl Planned {
@@ -163,6 +164,7 @@ impl<'o> Inputs<'o> {
         let rehearsal = Rehearsal {
             cluster: None,
             obstacles: Vec::new(),
+            proof: None,
             change: options.change.clone(),
             gate: options.gate(),
             checks: options.check.clone(),
@@ -194,12 +196,15 @@ impl<'o> Inputs<'o> {
         if !planned.is_upgrade {
             return planned.run_in_sandbox(&options.out, Task::Rehearse(rehearsal.into()));
         }
-        let Planned { snapshot, twin, run, .. } = planned;
+        let Planned { snapshot, twin, run, untested_route, .. } = planned;
         let launch = |run, rehearsal: Rehearsal| {
             snapshot.run_in_sandbox(&options.out, run, Task::Rehearse(rehearsal.into()))
         };
-        let upgrade = Upgrade { options, sources: &self.sources, twin: &twin, terminal: &snapshot.terminal };
-        upgrade.rehearse(run, rehearsal, launch)
+        let terminal = &snapshot.terminal;
+        let sources = &self.sources;
+        let upgrade =
+            Upgrade { options, sources, twin: &twin, untested_route, snapshot: Some(&snapshot), terminal };
+        upgrade.rehearse(run, rehearsal, &snapshot.interrupts, launch)
     }
 
     /// Checks the snapshot, and finds the servers. `store` is what a migration has in place of a snapshot.
@@ -220,8 +225,11 @@ impl<'o> Inputs<'o> {
             ));
         }
 
-        let twin =
-            Arc::new(if is_upgrade { twin.with_all_voters_alive() } else { twin.without_surroundings() });
+        let (twin, untested_route) = if is_upgrade {
+            twin_to_upgrade(options, twin)?
+        } else {
+            (Arc::new(twin.without_surroundings()), None)
+        };
         let LoadedScenario { mut scenario, known_findings, .. } =
             planned(&from, &to, Some(snapshot.seen.bytes), &twin)?;
         if !is_upgrade {
@@ -243,7 +251,7 @@ impl<'o> Inputs<'o> {
             command: self.command.clone(),
             ..RunPlan::new(from, scenario)
         };
-        Ok(Planned { snapshot, twin, run, is_upgrade })
+        Ok(Planned { snapshot, twin, run, is_upgrade, untested_route })
     }
 }
 

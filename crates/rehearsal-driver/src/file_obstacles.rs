@@ -13,9 +13,30 @@ use vaultquake_model::{Product, Server, counted};
 use vaultquake_rehearsal_model::platform::{Platform, VersionLines};
 use vaultquake_twin::Sources;
 
+/// A copy of the platform does not show their harm. It lies in the team's own cluster, needs more time, or
+/// shows only while one particular node leads.
+const BEYOND_A_COPY: [Code; 11] = [
+    Code::AutopilotRemovesNode,
+    Code::BalancerCheckNeverPasses,
+    Code::BalancerLacksNodes,
+    Code::LivenessOfSealed,
+    Code::ClusterPortDenied,
+    Code::LimitRange,
+    Code::NodesGoTogether,
+    Code::PodSecurity,
+    Code::Quota,
+    Code::SealTokenExpires,
+    Code::VersionNotPinned,
+];
+const OF_THE_SEAL: [Code; 4] =
+    [Code::NeedsItself, Code::SealWithoutToken, Code::SealsDiffer, Code::UnsupportedType];
+
 #[derive(Default)]
 pub(super) struct FileReview {
     pub obstacles: Vec<Obstacle>,
+    /// What a copy of the platform can show. Each comes with whether it takes the cluster's own seal for
+    /// that.
+    pub predictions: Vec<(Obstacle, bool)>,
     pub cautions: Vec<String>,
     pub version_lines: Option<VersionLines>,
 }
@@ -59,17 +80,25 @@ impl Files<'_> {
             review.obstacles.extend(lacking_image(&platform, after, product));
         }
         review.cautions.extend(self.unread(after));
-        // The way back runs on today's files.
+        // The rollback runs on today's files.
         let mut hazards: Vec<_> = after.upgrade_hazards.iter().collect();
         if whole_next.is_some() {
             hazards.extend(
-                upgraded.upgrade_hazards.iter().filter(|hazard| hazard.scope == HazardScope::WayBack),
+                upgraded
+                    .upgrade_hazards
+                    .iter()
+                    .filter(|it| matches!(it.scope, HazardScope::WayBack | HazardScope::Seal)),
             );
         }
         if self.today.flags.copy.snapshot.is_some() {
             hazards.retain(|hazard| hazard.scope != HazardScope::Data);
         }
-        review.obstacles.extend(hazards.into_iter().map(|hazard| self.obstacle_of(hazard)));
+        for hazard in hazards {
+            match hazard.scope {
+                HazardScope::Data => review.obstacles.push(self.obstacle_of(hazard)),
+                scope => review.predictions.push((self.obstacle_of(hazard), scope == HazardScope::Seal)),
+            }
+        }
         Ok(review)
     }
 
@@ -106,7 +135,7 @@ impl Files<'_> {
             return;
         }
         let what = match rule.on_upgrade {
-            OnUpgrade::BarsWayBack => format!("The way back would fail. {what}"),
+            OnUpgrade::BarsWayBack => format!("The rollback would fail. {what}"),
             _ => what,
         };
         let (verdict, what) = match &finding.guesses[..] {
@@ -122,7 +151,12 @@ impl Files<'_> {
             _ if self.hides_names => None,
             _ => finding.fix.advice.as_deref(),
         };
-        review.obstacles.push(obstacle(format!("risk {code}"), verdict, what, advice.unwrap_or(rule.advice)));
+        let found = obstacle(format!("risk {code}"), verdict, what, advice.unwrap_or(rule.advice));
+        if BEYOND_A_COPY.contains(&finding.code) {
+            review.obstacles.push(found);
+        } else {
+            review.predictions.push((found, OF_THE_SEAL.contains(&finding.code)));
+        }
     }
 }
 

@@ -17,6 +17,8 @@ mod changes;
 mod command;
 mod file_obstacles;
 mod obstacles;
+mod platform_copy;
+mod platform_runs;
 mod ready;
 mod restore;
 mod sandbox_entrypoint;

@@ -1,11 +1,12 @@
 //! What a cluster's record, versions and files have against beginning an upgrade.
 
+use vaultquake_configcheck::Address;
 use vaultquake_intake::running::{Member, Record};
 use vaultquake_model::Verdict::{self, Fail, Inconclusive};
 use vaultquake_model::{Server, ServerConfig, Version, shell_quote};
 use vaultquake_rehearsal_model::CopyFinding;
 
-/// A node that has fallen behind gets a second copy of its store, and the way back needs another.
+/// A node that has fallen behind gets a second copy of its store, and the rollback needs another.
 const DISK_PERCENT_MAX: f64 = 85.0;
 
 /// With the name by which `--accept` knows it.
@@ -21,6 +22,7 @@ pub(super) fn obstacles(record: &Record, versions: &[&str], non_voters: usize) -
     let are_planned = record.non_voters().count() <= non_voters;
     let mut found: Vec<_> =
         record.members.iter().filter_map(|member| of_member(member, versions, are_planned)).collect();
+    found.extend(on_loopback(record));
     if record.has_leader == Some(false) {
         found.push(obstacle("leader", Fail, "The cluster has no leader.".into(), "Let it serve first."));
     }
@@ -37,6 +39,21 @@ pub(super) fn obstacles(record: &Record, versions: &[&str], non_voters: usize) -
         }
     }
     found
+}
+
+/// Nobody notices it while that node leads, because the leader connects to the others.
+fn on_loopback(record: &Record) -> Vec<Obstacle> {
+    let is_on_loopback = |member: &Member| Some(Address::parse(member.address.as_ref()?)?.is_loopback());
+    if record.members.iter().all(|member| is_on_loopback(member) != Some(false)) {
+        return Vec::new();
+    }
+    let of_member = |Member { id, .. }: &Member| {
+        let what = format!("Raft has a loopback address for the node `{id}`, so no other node can reach it.");
+        let advice = "Correct its `cluster_addr`, and let it join again while another node leads. Try that on a \
+                      test cluster first.";
+        obstacle(format!("address of {id}"), Fail, what, advice)
+    };
+    record.members.iter().filter(|member| is_on_loopback(member) == Some(true)).map(of_member).collect()
 }
 
 pub(super) fn downgrade(from: &Server, to: &Server) -> Option<Obstacle> {
@@ -80,7 +97,7 @@ pub(super) fn is_other_version(one: &str, other: &str) -> bool {
 }
 
 fn of_member(
-    Member { id, votes, is_alive, version }: &Member,
+    Member { id, votes, is_alive, version, .. }: &Member,
     versions: &[&str],
     has_step: bool,
 ) -> Option<Obstacle> {
@@ -157,6 +174,14 @@ mod tests {
         assert!(found(|it| it.members[1].votes = false).contains("does not vote"));
         assert!(found(|it| it.members[1].version = Some("1.2.3".into())).contains("runs 1.2.3"));
         assert!(found(|it| it.has_leader = Some(false)).contains("no leader"));
+        let addresses =
+            |it: &mut Record| it.members.iter_mut().for_each(|it| it.address = Some("127.0.0.1:8201".into()));
+        assert_eq!(found(addresses), "", "all nodes are on one machine");
+        let migrated = |it: &mut Record| {
+            it.members[0].address = Some("127.0.0.1:8201".into());
+            it.members[1].address = Some("10.0.0.2:8201".into());
+        };
+        assert!(found(migrated).contains("loopback address"));
         let fill = |it: &mut Record| {
             it.nodes[0].disks.iter_mut().for_each(|disk| (disk.used_mib, disk.free_mib) = (9, 1))
         };

@@ -2,6 +2,7 @@
 
 use super::blueprint::write_blueprint_of;
 use super::calendar::write_calendar;
+use super::platform_copy::add_token;
 use super::restore::drill;
 use super::scenario_run::run_inside;
 use super::storage_migration::migrate;
@@ -66,6 +67,7 @@ fn run_job() -> Result<Exit> {
         Task::Calendar(plan) => write_calendar(&sandbox, plan, &stop),
         Task::Restore(plan) => drill(&sandbox, plan, &stop),
         Task::Migrate(plan) => migrate(&sandbox, plan, &stop),
+        Task::AddToken(token) => add_token(&sandbox, token, &stop),
         Task::Run => run_inside(&sandbox, &stop),
         Task::Blueprint { voters } => write_blueprint_of(&sandbox, *voters, &stop),
     }

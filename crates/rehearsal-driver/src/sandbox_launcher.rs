@@ -22,10 +22,11 @@ use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::server_under_test::{ServerUnderTest, as_process};
 use vaultquake_driver::shell::verbosity_flag;
 use vaultquake_driver::writable_folders::check_out;
+use vaultquake_intake::SHAMIR;
 use vaultquake_model::error::Context;
 use vaultquake_model::record::RunFolder;
 use vaultquake_rehearsal::copy::NamespaceKeys;
-use vaultquake_rehearsal::kms::LocalKms;
+use vaultquake_rehearsal::kms::{LocalKms, SealPlan};
 use vaultquake_rehearsal::old_store::OldStore;
 use vaultquake_rehearsal::preflight;
 use vaultquake_rehearsal::sandbox::{Installed, Job, RunPlan, STOP, Task, move_files};
@@ -41,7 +42,7 @@ pub struct CheckedSnapshot {
     pub terminal: Arc<Console>,
     snapshot: PathBuf,
     plugins: Option<PathBuf>,
-    unseal_keys: Vec<String>,
+    pub(super) unseal_keys: Vec<String>,
     threshold: usize,
     /// The type of the seal, and the file with its stanza.
     seal: (String, Option<PathBuf>),
@@ -50,7 +51,7 @@ pub struct CheckedSnapshot {
     wrapped: Option<WrappedKeys>,
     unwrapped: Option<(LocalKms, Rewrapped)>,
     namespace_keys: NamespaceKeys,
-    interrupts: Arc<Interrupts>,
+    pub(super) interrupts: Arc<Interrupts>,
 }
 
 impl CheckedSnapshot {
@@ -78,7 +79,7 @@ impl CheckedSnapshot {
             store.map_or_else(|| preflight::snapshot(&options.snapshot), OldStore::seen).map_err(usage)?;
         let wrapped = || store.map_or_else(|| WrappedKeys::read(&options.snapshot), OldStore::wrapped_keys);
         let wrapped =
-            (sealed_by.kind != "shamir").then(wrapped).transpose().context("--snapshot").map_err(usage)?;
+            (sealed_by.kind != SHAMIR).then(wrapped).transpose().context("--snapshot").map_err(usage)?;
         // The seal decides which keys are needed.
         let unwrapped = seal::unwrap(&sealed_by.kind, wrapped.as_ref(), options, &terminal).map_err(usage)?;
         let seal = match unwrapped {
@@ -112,6 +113,32 @@ impl CheckedSnapshot {
 
     pub(super) fn has_relay(&self) -> bool {
         self.seal.1.is_some()
+    }
+
+    pub(super) fn seal_kind(&self) -> &str {
+        &self.seal.0
+    }
+
+    /// How many key shares unseal a node. 0 if it unseals itself.
+    pub(super) fn key_threshold(&self) -> usize {
+        if self.seal_kind() == SHAMIR { self.threshold } else { 0 }
+    }
+
+    /// The seal that opens a copy, with the relay that must live as long. `None` for key shares.
+    pub(super) fn seal_of_a_copy(
+        &self,
+        folder: &Path,
+    ) -> Result<(Option<SealPlan>, Option<AutoSeal>), CommandError> {
+        let mut seal = self.seal_for_a_sandbox()?;
+        if let Some(seal) = &mut seal {
+            self.wrapped
+                .iter()
+                .filter_map(WrappedKeys::key_id)
+                .for_each(|key| seal.relay.allow_key_of_snapshot(key));
+            seal.relay.listen(folder).map_err(no_relay)?;
+        }
+        let local = self.unwrapped.as_ref().map(|(kms, _)| kms.clone().into());
+        Ok((seal.as_ref().map(|seal| seal.relay.plan()).or(local), seal))
     }
 
     fn seal_for_a_sandbox(&self) -> Result<Option<AutoSeal>, CommandError> {
@@ -177,16 +204,8 @@ impl CheckedSnapshot {
     ) -> Result<Exit, CommandError> {
         let keeps_copy = task.keeps_copy();
         let files = move_files(&mut run.scenario).map_err(CommandError::setup)?;
-        let mut seal = self.seal_for_a_sandbox()?;
         expect_copy(folder).map_err(CommandError::setup)?;
-        if let Some(seal) = &mut seal {
-            self.wrapped
-                .iter()
-                .filter_map(WrappedKeys::key_id)
-                .for_each(|key| seal.relay.allow_key_of_snapshot(key));
-            seal.relay.listen(&folder.private()).map_err(no_relay)?;
-        }
-        let (local_kms, rewrapped) = self.unwrapped.clone().unzip();
+        let (plan, seal) = self.seal_of_a_copy(&folder.private())?;
         let job = Job {
             folder: absolute(folder.root())?,
             snapshot: self.snapshot.clone(),
@@ -194,8 +213,8 @@ impl CheckedSnapshot {
             facts: SnapshotFacts { bytes: self.seen.bytes, taken_at: self.seen.taken_at, restore_ms: None },
             unseal_keys: self.unseal_keys.clone(),
             threshold: self.threshold,
-            seal: seal.as_ref().map(|seal| seal.relay.plan()).or(local_kms.map(Into::into)),
-            rewrapped,
+            seal: plan,
+            rewrapped: self.unwrapped.as_ref().map(|(_, rewrapped)| rewrapped.clone()),
             namespace_keys: self.namespace_keys.clone(),
             run,
             files,

@@ -1,8 +1,7 @@
 //! `rehearse --plan`: what the rehearsal of an upgrade would do. Nothing is downloaded or started.
 
 use super::sandbox_launcher::install;
-use super::upgrade_setup::{Upgrade, already_runs, planned};
-use std::sync::Arc;
+use super::upgrade_setup::{Prepared, Upgrade, already_runs, planned, twin_to_upgrade};
 use vaultquake_driver::cluster_description::{ClusterDescription, server_named};
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
@@ -11,7 +10,8 @@ use vaultquake_driver::load_scenarios::LoadedScenario;
 use vaultquake_driver::options::RehearseOptions;
 use vaultquake_driver::progress_output::Console;
 use vaultquake_driver::show_plan;
-use vaultquake_model::{Scenario, Server, SuiteBackend, Version};
+use vaultquake_model::{Server, SuiteBackend, Verdict, Version};
+use vaultquake_rehearsal::plan::instructions;
 use vaultquake_rehearsal::preflight;
 use vaultquake_rehearsal::sandbox::{Installed, Rehearsal, RunPlan};
 use vaultquake_scenario::estimated_duration;
@@ -28,7 +28,7 @@ pub(super) fn show_plan(
         Some(files) => Some(preflight::snapshot(&files.snapshot).map_err(usage)?.0),
         None => None,
     };
-    let twin = Arc::new(sources.describe(contents.as_ref(), None)?.with_all_voters_alive());
+    let (twin, untested_route) = twin_to_upgrade(options, sources.describe(contents.as_ref(), None)?)?;
     let from = twin.spec().server.clone().or(options.from.clone()).unwrap_or_default();
     let from = identify(&from, &terminal)?;
     let to = identify(to, &terminal)?;
@@ -40,20 +40,28 @@ pub(super) fn show_plan(
 
     let loaded = planned(&from, &to, contents.map(|contents| contents.bytes), &twin)?;
     let mut run = RunPlan { to: Some(to), ..RunPlan::new(from, loaded.scenario.clone()) };
-    Upgrade { options, sources, twin: &twin, terminal: &terminal }.prepare(&mut run, &mut rehearsal)?;
-    outln!("{versions}\nSteps: {}", steps(&run.scenario));
+    let upgrade =
+        Upgrade { options, sources, twin: &twin, untested_route, snapshot: None, terminal: &terminal };
+    let prepared = upgrade.prepare(&mut run, &mut rehearsal)?;
+    outln!("{versions}");
+    show_steps(&prepared);
     let takes = estimated_duration(&run.scenario, SuiteBackend::Process).0;
     let loaded = LoadedScenario { scenario: run.scenario, ..loaded };
     let runs = vec![(&loaded, SuiteBackend::Process)];
     let plan =
         show_plan::RunPlan { runs, takes, time_limit: None, promises: Vec::new(), left_out: Vec::new() };
     let exit = plan.show();
-    outln!("The way back and a snapshot's data add to that time.");
-    Ok(exit)
+    if prepared.original.is_ok() {
+        outln!(
+            "Before that, the steps and the rollback run on a copy of your platform, which takes some minutes."
+        );
+    }
+    outln!("The rollback and a snapshot's data add to that time.");
+    Ok(if prepared.is_barred { Verdict::Fail.into() } else { exit })
 }
 
 /// A release is taken by its name. A program on this machine is asked for its version.
-fn identify(name: &str, terminal: &Console) -> Result<Installed, CommandError> {
+pub(super) fn identify(name: &str, terminal: &Console) -> Result<Installed, CommandError> {
     let server = server_named(name);
     if Version::parse(&server.version).is_some() {
         return Ok(Installed { server, binary: Default::default() });
@@ -61,14 +69,18 @@ fn identify(name: &str, terminal: &Console) -> Result<Installed, CommandError> {
     Ok(install(name, false, terminal)?.0)
 }
 
-/// Each step once, in the order of its first turn.
-fn steps(scenario: &Scenario) -> String {
-    let mut different = Vec::new();
-    for step in &scenario.timeline {
-        let words = format!("{} {}", step.fault, step.target);
-        if !different.contains(&words) {
-            different.push(words);
-        }
+/// The steps of the page, with the commands that act on the platform. The first two only define functions and
+/// variables.
+fn show_steps(Prepared { planned, procedure, .. }: &Prepared) {
+    let page = instructions(&planned.cluster, procedure, [&planned.from, &planned.to]);
+    outln!("{}", if page.steps.is_empty() { "There are no steps for your platform." } else { "Steps:" });
+    for (number, step) in (1..).zip(&page.steps) {
+        outln!("  {number}. {}", step.title.replace('`', ""));
+        let commands = step.commands.iter().filter(|command| number > 2 && !command.was_run);
+        commands.flat_map(|command| command.line.lines()).for_each(|line| outln!("       {line}"));
     }
-    different.join(", ")
+    for (_, steps) in &page.rollbacks {
+        outln!("Rollback:");
+        (1..).zip(steps).for_each(|(number, step)| outln!("  S{number}. {}", step.title));
+    }
 }

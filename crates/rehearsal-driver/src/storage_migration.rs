@@ -85,7 +85,7 @@ pub(super) fn migrate(sandbox: &Sandbox, plan: &StorageMigration, stop: &Stop) -
     ] {
         folder.write_whole(name, text.as_bytes())?;
     }
-    outln!("sheet: {}", plan.out.join(folder.root().file_name().unwrap_or_default()).join(HTML).display());
+    outln!("report: {}", plan.out.join(folder.root().file_name().unwrap_or_default()).join(HTML).display());
     sandbox.check_for_leaks()?;
     Ok(sheet.verdict.into())
 }

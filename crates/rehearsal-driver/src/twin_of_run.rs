@@ -1,5 +1,6 @@
 //! Reads the twin that the options of `run` describe, and checks its snapshot and its audit logs.
 
+use super::platform_runs;
 use super::sandbox_launcher::CheckedSnapshot;
 use std::sync::Arc;
 use vaultquake_driver::cluster_description::ClusterDescription;
@@ -28,6 +29,9 @@ pub fn read_twin(
     let paths = [&options.like.like[..], &options.config[..]].concat();
     let sources = terminal.line_if_slow(&reading(&paths), || Sources::read(flags))?;
     let sources = sources.with_named_data()?;
+    if platform_runs::is_wanted(options, &sources) {
+        return platform_runs::start(options, sources, terminal, interrupts);
+    }
     let with_data = RunOptions {
         copy: sources.flags.copy.clone(),
         traffic: sources.flags.audit_logs.clone(),

@@ -28,19 +28,22 @@ use vaultquake_run::runner::{Progress, RunRequest, Stop, StopReason};
 
 const HTML: &str = "copy.html";
 const MARKDOWN: &str = "copy.md";
+const TICKET_HTML: &str = "ticket.html";
+const TICKET_MARKDOWN: &str = "ticket.md";
 
 /// Only a pass is GO.
 pub fn upgrade(sandbox: &Sandbox, rehearsal: &Rehearsal, stop: &Stop) -> Result<Exit> {
     let began = Instant::now();
     let lines = Arc::new(Console::new().part(None));
     let sides = compare_sides(sandbox, rehearsal, lines.as_ref(), stop)?;
-    let (run, failure) = if sides.leads_to_upgrade() && !stop.is_asked() {
-        upgrade_under_load(request(sandbox), &sandbox.folder, lines.clone(), stop)
-    } else {
-        sandbox.copied.kms_close_for_good();
-        sandbox.copied.read_logs();
-        (None, None)
-    };
+    let (run, failure) =
+        if sides.leads_to_upgrade() && !rehearsal.has_failed_on_platform() && !stop.is_asked() {
+            upgrade_under_load(request(sandbox), &sandbox.folder, lines.clone(), stop)
+        } else {
+            sandbox.copied.kms_close_for_good();
+            sandbox.copied.read_logs();
+            (None, None)
+        };
     lines.finish();
     let scenario = &sandbox.job.run.scenario;
     if failure.is_some() && begins_again(scenario, &sandbox.folder) {
@@ -131,7 +134,15 @@ fn write_sheet(sheet: &RehearsalReport, folder: &RunFolder, out: &Path) -> Resul
     outln!("{}", report::rehearsal_terminal(sheet, wants_colour()));
     written?;
     let shown = out.join(folder.root().file_name().unwrap_or_default());
-    outln!("sheet: {}", shown.join(HTML).display());
+    match report::ticket_html(sheet, HTML).zip(report::ticket_markdown(sheet, MARKDOWN)) {
+        Some((html, markdown)) => {
+            folder.write_whole(TICKET_HTML, html.as_bytes())?;
+            folder.write_whole(TICKET_MARKDOWN, markdown.as_bytes())?;
+            outln!("ticket: {}", shown.join(TICKET_HTML).display());
+            outln!("runbook: {}", shown.join(HTML).display());
+        }
+        None => outln!("report: {}", shown.join(HTML).display()),
+    }
     if let Some(plan) = &sheet.plan
         && !sheet.copy.paths_hidden
     {

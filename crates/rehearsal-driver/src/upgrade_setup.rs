@@ -3,7 +3,9 @@
 
 use super::changed_files::{file_set, fingerprint};
 use super::file_obstacles::Files;
-use super::obstacles::{downgrade, lacking_mlock, obstacles};
+use super::obstacles::{Obstacle, downgrade, lacking_mlock, obstacles};
+use super::platform_copy::{Created, Original, PlatformCopy};
+use super::sandbox_launcher::CheckedSnapshot;
 use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
@@ -12,19 +14,25 @@ use vaultquake_driver::cluster_description::ClusterDescription;
 use vaultquake_driver::error::{CommandError, usage};
 use vaultquake_driver::exit::Exit;
 use vaultquake_driver::file_records::FileRecords;
+use vaultquake_driver::interrupts::Interrupts;
 use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios};
 use vaultquake_driver::options::{LikeOptions, RehearseOptions};
 use vaultquake_driver::progress_output::Console;
 use vaultquake_intake::Deployment;
-use vaultquake_model::error::{Context, Result};
+use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    AbortWhen, InvariantId, NodeHost, ObjectiveId, Rate, RatePlan, Rollout, Scenario, ServerConfig, Span,
-    SuiteBackend, Workload, bail, enterprise_edition,
+    AbortWhen, InvariantId, NodeHost, ObjectiveId, Rate, RatePlan, Rollout, Scenario, SealKind, ServerConfig,
+    Span, SuiteBackend, Verdict, Workload, bail, enterprise_edition,
 };
+use vaultquake_platform::helm::Releases;
+use vaultquake_platform::trial;
+use vaultquake_rehearsal::plan::expected_procedure;
 use vaultquake_rehearsal::sandbox::{Installed, Rehearsal, RunPlan};
 use vaultquake_rehearsal::{plan, preflight};
-use vaultquake_rehearsal_model::{PlannedCluster, UpgradeMethod};
+use vaultquake_rehearsal_model::platform::Platform;
+use vaultquake_rehearsal_model::{PlannedCluster, PlatformTrial, Procedure, Proof, UpgradeMethod};
+use vaultquake_run::runner::Stop;
 use vaultquake_scenario::{describe_config, find_named, fit_config_to_copy};
 use vaultquake_twin::{Sources, Twin, TwinFlags};
 
@@ -37,7 +45,24 @@ pub(super) struct Upgrade<'u> {
     pub options: &'u RehearseOptions,
     pub sources: &'u Sources,
     pub twin: &'u Twin,
-    pub terminal: &'u Console,
+    /// Why the load of the twin cannot take the team's route.
+    pub untested_route: Option<String>,
+    pub snapshot: Option<&'u CheckedSnapshot>,
+    pub terminal: &'u Arc<Console>,
+}
+
+/// What is known of an upgrade before anything starts.
+pub(super) struct Prepared {
+    /// With its nodes.
+    pub planned: vaultquake_platform::Upgrade,
+    pub procedure: Procedure,
+    /// What the platform is copied from, or why it cannot be.
+    pub original: Result<Original>,
+    /// See [`super::file_obstacles::FileReview::predictions`].
+    pub predictions: Vec<(Obstacle, bool)>,
+    /// Whether something that is not accepted will prevent a GO.
+    pub is_barred: bool,
+    next: Option<Sources>,
 }
 
 impl Upgrade<'_> {
@@ -46,24 +71,40 @@ impl Upgrade<'_> {
         &self,
         mut run: RunPlan,
         mut rehearsal: Rehearsal,
+        interrupts: &Interrupts,
         launch: impl Fn(RunPlan, Rehearsal) -> Result<(Exit, RunFolder), CommandError>,
     ) -> Result<Exit, CommandError> {
-        let cluster = self.prepare(&mut run, &mut rehearsal)?;
+        let mut prepared = self.prepare(&mut run, &mut rehearsal)?;
+        let next = prepared.next.take();
+        let mut cluster = prepared.planned.cluster.clone();
+        let Some(proof) = self.try_platform(prepared, (&run, &mut cluster), &mut rehearsal, interrupts)?
+        else {
+            return Ok(Exit::Interrupted);
+        };
+        let was_copied = matches!(proof, Proof::Platform(_));
+        rehearsal.proof = Some(proof);
+        rehearsal.cluster = Some(cluster.clone());
+        let mut twin = self.twin.clone();
+        if was_copied {
+            twin = twin.with_servers_alone();
+            let bytes = self.snapshot.map(|snapshot| snapshot.seen.bytes);
+            run.scenario = planned(&run.from, run.last_server(), bytes, &Arc::new(twin.clone()))?.scenario;
+            self.add_steps(&twin, &mut run, next.as_ref()).map_err(usage)?;
+        }
         find_programs(&mut run.scenario, Some(&run.from.binary), &SearchPath::of_this_machine())
             .map_err(CommandError::setup)?;
         loop {
             let mut placed = run.clone();
-            self.twin.place(&mut placed.scenario, true, &run.from.server);
+            twin.place(&mut placed.scenario, true, &run.from.server);
+            // The run does not know the secrets in a snapshot, so it must not plan to search for them.
+            placed.scenario.deployment.from_snapshot = self.snapshot.is_some();
             let of_config = describe_config(&placed.scenario);
             let has_hosts = placed.scenario.deployment.hosts.are_used();
-            of_config.iter().for_each(|line| self.terminal.line(line));
+            if !was_copied {
+                of_config.iter().for_each(|line| self.terminal.line(line));
+                rehearsal.cluster = Some(with_nodes(cluster.clone(), self.sources, &placed.scenario));
+            }
             placed.overrides.extend(of_config);
-            rehearsal.cluster = Some(with_nodes(cluster.clone(), self.sources, &placed.scenario));
-            let rewritten = if has_hosts { None } else { self.twin.spec.config.as_ref() };
-            rehearsal.obstacles.extend(
-                rewritten
-                    .and_then(|config| lacking_mlock(config, &run.from.server, &run.last_server().server)),
-            );
             let (exit, folder) = launch(placed, rehearsal.clone())?;
             let fallback = FileRecords::read(&folder).fallback(&run.scenario);
             if !has_hosts || exit != Exit::Trouble {
@@ -77,15 +118,144 @@ impl Upgrade<'_> {
         }
     }
 
-    /// Gives the run its steps, and the rehearsal its obstacles. It needs no program.
-    pub fn prepare(
+    /// Follows the steps on a copy of the platform, if there can be one. What happens there overrules the
+    /// predictions of the rules. `None` after a signal.
+    fn try_platform(
         &self,
-        run: &mut RunPlan,
+        Prepared { mut planned, procedure, original, predictions, .. }: Prepared,
+        (run, cluster): (&RunPlan, &mut PlannedCluster),
         rehearsal: &mut Rehearsal,
-    ) -> Result<PlannedCluster, CommandError> {
+        interrupts: &Interrupts,
+    ) -> Result<Option<Proof>, CommandError> {
+        let stop = Stop::default();
+        let Some(_registered) = interrupts.register(&stop) else { return Ok(None) };
+        let had_original = original.is_ok();
+        // Only the operator knows the way to that socket, so the steps on a copy wait for the health check.
+        planned.cluster.admin_socket = None;
+        let tried = match original {
+            Ok(original) => {
+                let _lock = self.terminal.lock_machine()?;
+                let snapshot = self.snapshot.map(|snapshot| (snapshot, run.clone()));
+                let deployment = self.sources.deployment();
+                let copy = PlatformCopy {
+                    original,
+                    upgrade: planned,
+                    deployment,
+                    snapshot,
+                    procedure: procedure.clone(),
+                };
+                copy.with(
+                    &self.options.out,
+                    self.terminal,
+                    &stop,
+                    |Created { platform, data, has_own_seal }| {
+                        let failover = self.twin.spec.promised_failover;
+                        PlatformTrial { has_own_seal, ..trial::run(platform, procedure, data, failover) }
+                    },
+                )?
+            }
+            Err(reason) => Err(reason),
+        };
+        if stop.is_asked() {
+            return Ok(None);
+        }
+        let proof = match tried {
+            Ok(trial)
+                if trial.is_complete
+                    || trial.findings.last().is_none_or(|it| !is_accepted(rehearsal, it)) =>
+            {
+                Proof::Platform(trial)
+            }
+            Ok(trial) => {
+                rehearsal.obstacles.extend(trial.findings);
+                Proof::OnTheDay {
+                    why: format!("The copy of {} failed, which you have accepted.", trial.platform),
+                }
+            }
+            Err(reason) => {
+                let why = not_run(&reason);
+                if had_original {
+                    self.terminal.line(&why);
+                }
+                Proof::OnTheDay { why }
+            }
+        };
+        match proof {
+            Proof::Platform(_) => cluster.admin_socket = None,
+            Proof::OnTheDay { .. } => self.require_route()?,
+        }
+        for ((name, finding), is_of_seal) in predictions {
+            match proof.complete_trial() {
+                Some(trial) if trial.has_own_seal || !is_of_seal => {
+                    cluster.cautions.push(format!("This did no harm on the copy: {}", finding.what))
+                }
+                _ => rehearsal.obstacles.push((name, finding)),
+            }
+        }
+        Ok(Some(proof))
+    }
+
+    fn require_route(&self) -> Result<(), CommandError> {
+        self.untested_route.as_ref().map_or(Ok(()), |reason| {
+            Err(usage(format!(
+                "--like: the load cannot take your route. {reason} With `route: direct` in vaultquake.yaml it goes \
+                 to the nodes"
+            )))
+        })
+    }
+
+    /// Gives the run its steps, and the rehearsal its obstacles, and prints those. It needs no program.
+    pub fn prepare(&self, run: &mut RunPlan, rehearsal: &mut Rehearsal) -> Result<Prepared, CommandError> {
+        self.check_context()?;
         let next = self.read_next_files().context("--to-files").map_err(usage)?;
-        self.add_steps(run, next.as_ref()).map_err(usage)?;
-        self.review(run, next.as_ref(), rehearsal).map_err(usage)
+        self.add_steps(self.twin, run, next.as_ref()).map_err(usage)?;
+        let (cluster, predictions) = self.review(run, next.as_ref(), rehearsal).map_err(usage)?;
+        let mut placed = run.scenario.clone();
+        self.twin.place(&mut placed, true, &run.from.server);
+        let cluster = with_nodes(cluster, self.sources, &placed);
+        let is_a_move = run.from.server.product != run.last_server().server.product;
+        let procedure =
+            expected_procedure(cluster.method, &placed, is_a_move, key_threshold(self.snapshot, &placed));
+        let planned = vaultquake_platform::Upgrade {
+            cluster,
+            from: run.from.in_words(),
+            to: run.last_server().in_words(),
+        };
+        let original = if self.options.hide_paths {
+            Err("its commands and logs have the names that --hide-paths hides".into())
+        } else {
+            Original::find(self.sources, next.as_ref(), self.options.disposable_context.as_deref(), &planned)
+        };
+        if let Err(reason) = &original {
+            self.require_route()?;
+            self.terminal.line(&not_run(reason));
+        }
+        let mut is_barred = false;
+        let predicted = predictions.iter().map(|(obstacle, _)| (obstacle, original.is_ok()));
+        for (obstacle, can_be_overruled) in rehearsal.obstacles.iter().map(|it| (it, false)).chain(predicted)
+        {
+            if !is_accepted(rehearsal, obstacle) {
+                let unless = if can_be_overruled { ", unless it does no harm on the copy" } else { "" };
+                self.terminal.line(&format!("this will prevent a GO{unless}: {}", obstacle.1.what));
+                is_barred |= !can_be_overruled || obstacle.1.verdict == Verdict::Fail;
+            }
+        }
+        Ok(Prepared { planned, procedure, original, predictions, is_barred, next })
+    }
+
+    fn check_context(&self) -> Result<(), CommandError> {
+        let Some(context) = &self.options.disposable_context else { return Ok(()) };
+        match self.sources.platform() {
+            Platform::Kubernetes(set) if set.context.as_ref() == Some(context) => Err(usage(format!(
+                "--disposable-context: your files deploy the cluster to `{context}`; name the context of a test cluster"
+            ))),
+            Platform::Kubernetes(_) => {
+                Releases::reach(context).context("--disposable-context").map_err(usage)
+            }
+            _ => Err(usage(
+                "--disposable-context: the files of --like deploy no StatefulSet; remove the option",
+            )),
+        }
     }
 
     fn read_next_files(&self) -> Result<Option<Sources>> {
@@ -97,14 +267,14 @@ impl Upgrade<'_> {
         Ok(Some(next.map_err(|error| error.why.replacen("--like: ", "", 1))?))
     }
 
-    /// Adds what is known before the run to bar GO, and says so at once. Returns the cluster without its
-    /// nodes.
+    /// Adds what is known before the run to prevent a GO. Returns the cluster without its nodes, and the
+    /// predictions of the rules.
     fn review(
         &self,
         run: &RunPlan,
         next: Option<&Sources>,
         rehearsal: &mut Rehearsal,
-    ) -> Result<PlannedCluster> {
+    ) -> Result<(PlannedCluster, Vec<(Obstacle, bool)>)> {
         let from = &run.from.server;
         let to = &run.last_server().server;
         let files = Files { today: self.sources, next, from, to, hides_names: self.options.hide_paths };
@@ -116,11 +286,9 @@ impl Upgrade<'_> {
             .unwrap_or_default();
         let findings_of_record = of_record.iter().map(|(_, finding)| finding.what.clone()).collect();
         rehearsal.obstacles.extend(review.obstacles.into_iter().chain(of_record).chain(downgrade(from, to)));
-        for (name, finding) in &rehearsal.obstacles {
-            if !rehearsal.accepted.iter().any(|entry| entry.what.names_obstacle(name)) {
-                self.terminal.line(&format!("this will prevent a GO: {}", finding.what));
-            }
-        }
+        // The rules judge only the files of --like.
+        let config = if self.sources.deployment().is_none() { self.twin.spec.config.as_ref() } else { None };
+        rehearsal.obstacles.extend(config.and_then(|config| lacking_mlock(config, from, to)));
         let written = review.version_lines.iter().map(|lines| &lines.written);
         let versions = written.chain([&from.version, &to.version]).filter_map(|it| it.split('+').next());
         let sets = [
@@ -130,7 +298,7 @@ impl Upgrade<'_> {
         let env = self.options.like.env.clone();
         let files = fingerprint(Path::new("."), env, versions.map(str::to_owned).collect(), sets)?;
         let balancer = self.twin.spec.balancer.as_ref();
-        Ok(PlannedCluster {
+        let cluster = PlannedCluster {
             name: self.twin.name().map(str::to_owned),
             balancer_switch: balancer.map(|_| self.twin.spec.timing.switch),
             admin_socket: balancer.and_then(|balancer| balancer.admin_socket()).map(str::to_owned),
@@ -143,10 +311,11 @@ impl Upgrade<'_> {
             findings_of_record,
             files: Some(files),
             ..planned_cluster(self.sources)
-        })
+        };
+        Ok((cluster, review.predictions))
     }
 
-    fn add_steps(&self, run: &mut RunPlan, next: Option<&Sources>) -> Result<()> {
+    fn add_steps(&self, twin: &Twin, run: &mut RunPlan, next: Option<&Sources>) -> Result<()> {
         let is_a_move = run.from.server.product != run.last_server().server.product;
         let method = self.sources.upgrade_method();
         let scenario = &mut run.scenario;
@@ -170,7 +339,8 @@ impl Upgrade<'_> {
             let most = if is_costly { LOGINS_MAX } else { RATE_MAX };
             load.rate = RatePlan::Constant(Rate(load.rate.highest().min(most)));
         }
-        scenario.recovery.hold = Span::from_secs(5);
+        // Long enough to measure what a request costs.
+        scenario.recovery.hold = Span::from_secs(8);
         scenario.timeline = plan::timeline(method, scenario, is_a_move);
         if self.options.to_plugins.is_some() && self.sources.flags.copy.plugins.is_none() {
             bail!(
@@ -180,10 +350,10 @@ impl Upgrade<'_> {
         let plugins = self.options.to_plugins.as_deref().map(preflight::plugins).transpose();
         scenario.deployment.next_plugins =
             plugins.explain(|error| error.to_string().replacen("--plugins", "--to-plugins", 1))?;
-        let config =
-            next.map(|next| self.add_next_files(scenario, next)).transpose().context("--to-files")?.flatten();
+        let config = next.map(|next| self.add_next_files(scenario, next));
+        let config = config.transpose().context("--to-files")?.flatten();
         scenario.deployment.rehearsal = Some(Rollout { config }.into());
-        self.twin.check_start(scenario, SuiteBackend::Process)
+        twin.check_start(scenario, SuiteBackend::Process)
     }
 
     /// Returns the options of the first node.
@@ -215,6 +385,37 @@ impl Upgrade<'_> {
     }
 }
 
+fn not_run(reason: &Error) -> String {
+    format!("Your platform is not run, because {reason}.")
+}
+
+fn is_accepted(rehearsal: &Rehearsal, (name, _): &Obstacle) -> bool {
+    rehearsal.accepted.iter().any(|entry| entry.what.names_obstacle(name))
+}
+
+/// How many key shares unseal a node. 0 if it unseals itself.
+pub(super) fn key_threshold(snapshot: Option<&CheckedSnapshot>, scenario: &Scenario) -> usize {
+    let seal = &scenario.blueprint.seal;
+    let of_scenario = if seal.kind == SealKind::Shamir { seal.threshold.into() } else { 0 };
+    snapshot.map_or(of_scenario, CheckedSnapshot::key_threshold)
+}
+
+/// The twin for an upgrade, and why its load cannot take the team's route.
+pub(super) fn twin_to_upgrade(
+    options: &RehearseOptions,
+    twin: Twin,
+) -> Result<(Arc<Twin>, Option<String>), CommandError> {
+    if options.from.is_none() && twin.has_guessed_product() {
+        return Err(usage(
+            "--like: your files do not show whether the cluster runs Vault or OpenBao; name what it runs now, such \
+             as --from vault@1.21.4",
+        ));
+    }
+    let mut twin = twin.with_all_voters_alive();
+    let untested_route = twin.take_untested_route();
+    Ok((Arc::new(twin), untested_route))
+}
+
 pub(super) fn already_runs(server: &Installed) -> CommandError {
     let version = &server.server.version;
     usage(format!("--to: the cluster is taken to run {version} already; name its version with --from"))
@@ -234,7 +435,14 @@ pub(super) fn planned_cluster(sources: &Sources) -> PlannedCluster {
 }
 
 pub(super) fn with_nodes(cluster: PlannedCluster, sources: &Sources, placed: &Scenario) -> PlannedCluster {
-    let nodes = sources.planned_nodes(placed);
+    let mut nodes = sources.planned_nodes(placed);
+    // Without a configuration that names them, only the order of the services tells the nodes apart.
+    if let Platform::Compose(project) = sources.platform()
+        && project.services.len() == nodes.len()
+        && nodes.iter().all(|node| node.service.is_none())
+    {
+        nodes.iter_mut().zip(project.services).for_each(|(node, service)| node.service = Some(service));
+    }
     let leader = sources.record().and_then(|record| record.nodes.first());
     let leader = leader.and_then(|leader| nodes.iter().position(|node| node.name() == leader.node));
     PlannedCluster { leader: leader.unwrap_or(0), nodes, ..cluster }

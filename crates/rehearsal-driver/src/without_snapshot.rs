@@ -3,7 +3,7 @@
 use super::sandbox_launcher::install;
 use super::scenario_run::request_on;
 use super::upgrade::{begins_again, conclude, upgrade_under_load};
-use super::upgrade_setup::{Upgrade, already_runs, planned};
+use super::upgrade_setup::{Upgrade, already_runs, planned, twin_to_upgrade};
 use std::sync::Arc;
 use vaultquake_driver::error::CommandError;
 use vaultquake_driver::exit::Exit;
@@ -32,7 +32,7 @@ pub(super) fn rehearse(
 ) -> Result<Exit, CommandError> {
     let terminal = Console::new();
     let interrupts = Interrupts::listen()?;
-    let twin = Arc::new(sources.describe(None, None)?.with_all_voters_alive());
+    let (twin, untested_route) = twin_to_upgrade(options, sources.describe(None, None)?)?;
     let from = twin.spec.server.clone().or(options.from.clone()).unwrap_or_default();
     let (from, from_notes) = install(&from, options.allow_unpinned, &terminal)?;
     let (to, to_notes) = install(to, options.allow_unpinned, &terminal)?;
@@ -48,7 +48,9 @@ pub(super) fn rehearse(
         let _lock = terminal.lock_machine()?;
         upgrade(&run, &rehearsal, &terminal, &interrupts).map_err(CommandError::setup)
     };
-    Upgrade { options, sources, twin: &twin, terminal: &terminal }.rehearse(run, rehearsal, launch)
+    let upgrade =
+        Upgrade { options, sources, twin: &twin, untested_route, snapshot: None, terminal: &terminal };
+    upgrade.rehearse(run, rehearsal, &interrupts, launch)
 }
 
 fn upgrade(
@@ -78,7 +80,11 @@ fn upgrade_in(
     let request =
         request_on(BackendChoice::Process { binary: run.from.binary.clone(), upgrade_to }, run, folder);
     let lines = Arc::new(terminal.part(None));
-    let (upgraded, failure) = upgrade_under_load(request, folder, lines.clone(), stop);
+    let (upgraded, failure) = if rehearsal.has_failed_on_platform() {
+        (None, None)
+    } else {
+        upgrade_under_load(request, folder, lines.clone(), stop)
+    };
     lines.finish();
     if failure.is_some() && begins_again(&run.scenario, folder) {
         return Ok(Exit::Trouble);

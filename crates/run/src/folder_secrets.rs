@@ -17,7 +17,7 @@ use vaultquake_model::secret_scan::{Masker, Search, Secret};
 /// its secrets, so the logs of a killed run can never be masked.
 const LOGS_MASKED: &str = "logs-masked";
 /// The lists from which `clean` works, and the markers of the folder.
-const RECORDS: [&str; 10] = [
+const RECORDS: [&str; 11] = [
     "lock",
     GIT_IGNORE,
     STATE_POINTER,
@@ -28,6 +28,7 @@ const RECORDS: [&str; 10] = [
     "made.removed.jsonl",
     "docker.jsonl",
     "docker.removed.jsonl",
+    "namespace.json",
 ];
 /// Files with secrets, or with the names of secrets, that a person or a later command needs.
 const NEEDED_LATER: [&str; 4] = ["attach.json", "schedule.yaml", "smallest.yaml", "unread-keys.txt"];

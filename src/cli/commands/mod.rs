@@ -35,6 +35,10 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Watchdog { run } => clean::after_a_kill(&run),
         Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
         Command::Sandbox { container: true, .. } => runner_container::serve(),
+        Command::Sandbox { gateway, kms_gateway, .. } if gateway || kms_gateway => {
+            let served = vaultquake_platform::gateway::serve(kms_gateway);
+            served.map_or_else(|error| CommandError::setup(error).report(), |()| Exit::Pass)
+        }
         Command::Sandbox { inside, sweep, .. } => {
             vaultquake_rehearsal_driver::sandbox(inside, sweep.as_deref())
         }

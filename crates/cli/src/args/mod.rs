@@ -148,6 +148,12 @@ pub enum Command {
         /// Run as the process of a runner container
         #[arg(long)]
         container: bool,
+        /// Run as the container through which clients reach a copied Compose project
+        #[arg(long)]
+        gateway: bool,
+        /// Run as the container through which that copy reaches the one key of a KMS
+        #[arg(long)]
+        kms_gateway: bool,
     },
     /// Starts a server with the configuration on its standard input; started by `check`
     #[command(hide = true)]

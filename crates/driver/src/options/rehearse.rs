@@ -113,7 +113,13 @@ pub struct RehearseOptions {
     /// For --to: the folder of plugins that comes with the new version
     #[arg(value_parser = path_parser(), long, value_name = "DIR", requires = "to")]
     pub to_plugins: Option<PathBuf>,
-    /// For --to: only print the twin, the steps, the time and what will prevent a GO
+    /// For --to: a context of kubectl whose cluster may be harmed. Your Helm release is installed in a new
+    /// namespace there, and upgraded
+    #[arg(long, value_name = "CONTEXT", requires = "to", requires = "like")]
+    #[arg(value_parser = NonEmptyStringValueParser::new())]
+    pub disposable_context: Option<String>,
+    /// For --to: only print the twin, the steps, the time and what will prevent a GO. Exits with 1 if
+    /// something will
     #[arg(long, requires = "to", conflicts_with_all = ["ready", "change", "ahead", "restore", "migrate"])]
     pub plan: bool,
     /// Check that the cluster at VAULT_ADDR is still the one of this rehearsal, and fit to begin. Only reads

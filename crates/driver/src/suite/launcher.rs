@@ -150,6 +150,7 @@ impl Launcher {
     fn options_for(&self, SuiteEntry { item, .. }: &SuiteEntry) -> RunOptions {
         let mut options = self.cluster.options.clone();
         options.backend = match item.backend {
+            _ if options.backend == Backend::Attach => Backend::Attach,
             SuiteBackend::Process => Backend::Process,
             SuiteBackend::Docker => Backend::Docker,
         };

@@ -41,7 +41,7 @@ use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::server::ServerSpec;
 use vaultquake_model::error::Result;
-use vaultquake_model::{FailOn, LeftOut, LeftOutFor, Objective, Product, Span, counted};
+use vaultquake_model::{FailOn, LeftOut, LeftOutFor, Objective, Product, Span, SuiteBackend, bail, counted};
 use vaultquake_report as report;
 use vaultquake_scenario::plan::{Detail, section};
 use vaultquake_scenario::{SUITE_TIME_MAX, is_suite, shipped_name};
@@ -94,6 +94,12 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let within = typed.length;
     let typed = &RunOptions { length: None, ..typed.clone() };
     let cluster = resolve_twin(typed, &terminal, &interrupts)?;
+    if cluster.options.backend == Backend::Docker && !typed.plan {
+        return Err(usage(
+            "with --backend docker, a suite runs on a copy of the Compose project of --like, and takes neither \
+             --server nor --to: remove those or --backend",
+        ));
+    }
     let against = if typed.against.is_empty() {
         None
     } else {
@@ -175,8 +181,17 @@ fn plan_for(cluster: &TwinOfRun, mut suite: LoadedSuite, is_built_in: bool) -> R
         suite.upgrade_from(&options.server.server, product, options.to.clone());
     }
     let mut plan = suite.plan(Night::new(options.seed, options.date), options.shard)?;
+    let on_processes = plan.tonight.iter().filter(|entry| entry.item.backend == SuiteBackend::Process);
+    let on_processes: Vec<_> = on_processes.map(|entry| entry.item.scenario.clone()).collect();
+    let fits_copy = |SuiteEntry { item, .. }: &SuiteEntry| {
+        let is_repeated = item.backend == SuiteBackend::Docker && on_processes.contains(&item.scenario);
+        if options.backend == Backend::Attach && (is_repeated || item.upgrade.is_some()) {
+            bail!("the copy of your Compose project runs each scenario once, and `rehearse` upgrades it");
+        }
+        Ok(())
+    };
     plan.tonight.retain_mut(|entry| {
-        let Err(error) = put_on_twin(entry, twin) else { return true };
+        let Err(error) = fits_copy(entry).and_then(|()| put_on_twin(entry, twin)) else { return true };
         if !plan.left_out.iter().any(|left| left.item == entry.item) {
             let reason = LeftOutFor::Unsupported;
             plan.left_out.push(LeftOut { item: entry.item.clone(), reason, why: error.into() });
@@ -188,10 +203,11 @@ fn plan_for(cluster: &TwinOfRun, mut suite: LoadedSuite, is_built_in: bool) -> R
 
 /// Options that would contradict the suite file.
 fn conflicting_option(options: &RunOptions) -> Option<&'static str> {
+    let is_on_copied_project = options.backend == Backend::Docker && options.like.is_given();
     let rules = [
         (options.paths.len() > 1, "a suite runs alone: name only its file"),
         (
-            options.backend != Backend::Process || options.cluster.is_some(),
+            options.backend != Backend::Process && !is_on_copied_project || options.cluster.is_some(),
             "the suite file selects the backends: remove --backend and --cluster",
         ),
         (

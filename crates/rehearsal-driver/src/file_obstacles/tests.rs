@@ -78,7 +78,9 @@ fn review(files: Folder, next: Option<Folder>, to: &str) -> String {
         Server { product: product.into(), version: version.into() }
     });
     let files = Files { today: &today, next: next.as_ref(), from: &from, to: &to, hides_names: false };
-    files.review().unwrap().obstacles.into_iter().map(|(name, _)| name).collect::<Vec<_>>().join(", ")
+    let FileReview { obstacles, predictions, .. } = files.review().unwrap();
+    let all = predictions.into_iter().map(|(obstacle, _)| obstacle).chain(obstacles);
+    all.map(|(name, _)| name).collect::<Vec<_>>().join(", ")
 }
 
 fn boot_script() -> String {
@@ -174,28 +176,44 @@ fn what_breaks_only_a_restart_bars_go() {
 
     let by_address = VALUES.replace("ha: {", "ha: { clusterAddr: 'https://$(POD_IP):8201',");
     assert_eq!(review(&[("values.yaml", &by_address)], None, "vault@2.0.2"), "cluster_addr");
-
-    let own_start = |user: &str, to: &str| {
-        let start = format!("entrypoint: vault server -config=/vault/config\n    {user}");
-        review(
-            &[("compose.yaml", &COMPOSE.replace("command: server", &start)), ("safe.hcl", CONFIG)],
-            None,
-            to,
-        )
-    };
-    assert_eq!(own_start("", "vault@2.0.1"), "user of the image");
-    assert_eq!([own_start("user: root", "vault@2.0.1"), own_start("", "vault@1.21.5")], ["", ""]);
 }
 
 #[test]
-fn a_new_machine_needs_the_folder_of_its_audit_log() {
-    let group = format!(
-        "{GROUP}resource \"vault_audit\" \"file\" {{\n  type = \"file\"\n  options = {{ file_path = \"/var/log/vault/audit.log\" }}\n}}\n"
-    );
-    let judged = |more: &str| {
-        review(&[("main.tf", &group), ("boot.sh", &(boot_script() + more))], None, "vault@2.0.1")
+fn a_start_command_of_the_team_is_left_to_the_copy() {
+    let start = COMPOSE.replace("command: server", "entrypoint: vault server -config=/vault/config");
+    assert_eq!(review(&[("compose.yaml", &start), ("safe.hcl", CONFIG)], None, "vault@2.0.1"), "");
+}
+
+#[test]
+fn what_the_new_version_refuses_in_a_configuration_bars_go() {
+    let with =
+        |old: &str, new: &str| review(&[("vault.hcl", &CONFIG.replace(old, new))], None, "vault@2.0.1");
+    assert_eq!(with("disable_mlock = true", ""), "risk mlock-unset");
+    let joins = "\"/vault/file\"\nretry_join { leader_api_addr = \"http://other:8200\" }\n}";
+    let on_loopback = CONFIG.replace("safe:8201", "127.0.0.1:8201").replace("\"/vault/file\" }", joins);
+    assert_eq!(review(&[("vault.hcl", &on_loopback)], None, "vault@2.0.1"), "risk bad-address");
+}
+
+#[test]
+fn every_container_that_runs_the_new_image_needs_its_capability() {
+    let values = |container: &str| {
+        let server = "statefulSet: { securityContext: { container: { capabilities: { add: [IPC_LOCK] } } } }";
+        let values = format!("{VALUES}  {server}\n  extraInitContainers: [{{ name: check, {container} }}]\n");
+        review(&[("values.yaml", &values)], None, "vault@2.0.1")
     };
-    assert_eq!([judged(""), judged("install -d -o vault /var/log/vault\n")], ["folder of the audit log", ""]);
+    assert_eq!(
+        values("image: 'hashicorp/vault:1.21.4', command: [vault, version]"),
+        "risk image-needs-capability"
+    );
+    assert_eq!(values("image: 'hashicorp/vault:1.21.4', command: [cp, a, b]"), "");
+}
+
+#[test]
+fn a_sidecar_is_known_by_the_network_that_it_shares() {
+    let folder = tempfile::tempdir().unwrap();
+    let compose = format!("{COMPOSE}  edge: {{ image: envoy, network_mode: 'service:safe' }}\n");
+    let platform = read(folder.path(), &[("compose.yaml", &compose), ("safe.hcl", CONFIG)]).platform();
+    assert!(matches!(platform, Platform::Compose(project) if project.sidecars["edge"] == "safe"));
 }
 
 #[test]

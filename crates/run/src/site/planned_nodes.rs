@@ -1,9 +1,9 @@
 //! The names by which a team knows its nodes, for the commands of a plan.
 
-use super::config::{Stanza, host_name};
+use super::config::{NodeConfig, Stanza, host_name};
 use super::layout::{Layout, NodeLayout};
 use super::nodes::{scheme, store_path};
-use vaultquake_model::{NodeId, PlannedNode, Scenario};
+use vaultquake_model::{NodeId, NodeTrust, PlannedNode, Scenario};
 
 /// A name that the twin has made up becomes a placeholder, because a command with it could reach another
 /// machine.
@@ -22,9 +22,11 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>, services: &[St
     for (number, node) in (1..).zip(&mut nodes) {
         node.is_non_voter = !scenario.votes(&NodeId(format!("n{number}")));
     }
-    for (node, NodeLayout { names, config, .. }) in
-        nodes.iter_mut().zip(layout.into_iter().flat_map(|it| it.nodes))
-    {
+    let layouts = layout.map(|layout| layout.nodes).unwrap_or_default();
+    let joined: Vec<_> = layouts.iter().flat_map(|node| node.config.peers()).collect();
+    for (node, NodeLayout { names, config, .. }) in nodes.iter_mut().zip(layouts) {
+        node.trust = trust(&config, joined.iter().find(|host| names.contains(host)))
+            .filter(|trust| is_stated(&trust.ca_file) && is_stated(&trust.name));
         node.service = services.iter().find(|service| names.contains(service)).cloned();
         // It can be the balancer's.
         let advertised =
@@ -46,6 +48,19 @@ pub fn planned_nodes(scenario: &Scenario, stated: Option<String>, services: &[St
         }
     }
     nodes
+}
+
+/// Takes the name under which the other nodes join this one, or else the one that its own commands use.
+fn trust(config: &NodeConfig, joined_as: Option<&String>) -> Option<NodeTrust> {
+    let of_join = |key: &str| config.joins(key).into_iter().next();
+    let of_joins =
+        of_join("leader_ca_cert_file").zip(of_join("leader_tls_servername").or(joined_as.cloned()));
+    let of_commands = || {
+        let address = config.variable("ADDR").filter(|address| address.starts_with("https://"))?;
+        let name = config.variable("TLS_SERVER_NAME").or(host_name(&address))?;
+        if config.variable("SKIP_VERIFY").is_some() { None } else { Some((config.variable("CACERT")?, name)) }
+    };
+    of_joins.or_else(of_commands).map(|(ca_file, name)| NodeTrust { ca_file, name })
 }
 
 fn local_address(listener: &Stanza, is_stated: impl Fn(&String) -> bool) -> Option<String> {
