@@ -1,8 +1,10 @@
 //! Clients that keep writing while an operator follows a page, and that remember what was acknowledged.
 
+use crate::harness::wait_for;
 use reqwest::Method;
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
+use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 use tokio::runtime::Runtime;
@@ -61,10 +63,21 @@ impl Clients {
 
     /// Repeats the request until the cluster serves it.
     pub fn request(&self, method: Method, path: &str, body: Option<Value>) -> Value {
-        crate::harness::wait_for(path, SERVES_WITHIN, || {
+        wait_for(path, SERVES_WITHIN, || {
             let response = self.runtime.block_on(self.routes.send(method.clone(), path, body.as_ref()))?;
             if response.is_success() { Some(response.body) } else { None }
         })
+    }
+
+    pub fn save_snapshot(&self, path: &Path) {
+        let of_node = |endpoint| {
+            let client = Client::new(endpoint).unwrap().with_token(&self.routes.token);
+            self.runtime.block_on(client.get_bytes("sys/storage/raft/snapshot")).ok()
+        };
+        // Only the leader sends one.
+        let snapshot =
+            wait_for("a snapshot", SERVES_WITHIN, || self.routes.endpoints.iter().find_map(of_node));
+        std::fs::write(path, snapshot).unwrap();
     }
 
     /// Returns the body of a login that may read `secret/shop`.

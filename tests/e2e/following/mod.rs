@@ -2,6 +2,7 @@
 //! `tests/platforms` has their scripts. VQ_UPGRADE can name two other servers, such as `vault=OLD vault=NEW`.
 
 mod clients;
+mod copied_project;
 mod shell;
 
 use crate::compose::engine;
@@ -19,14 +20,16 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
-use vaultquake_rehearsal_model::RehearsalReport;
+use vaultquake_rehearsal_model::{Proof, RehearsalReport};
 
 pub fn run_all(group: &mut Group) {
     let trial = |platform: &'static str| {
         group.trial(platform, || has_namespaces().and_then(|()| engine()), move |()| follow(platform))
     };
     let weekly = ["compose-auto-unseal", "systemd"];
-    let trials = ["compose"].into_iter().chain(weekly).map(trial).collect();
+    let mut trials: Vec<_> = ["compose"].into_iter().chain(weekly).map(trial).collect();
+    let needs = || has_namespaces().and_then(|()| engine());
+    trials.push(group.trial("a_copy_beside_production", needs, |()| copied_project::beside_production()));
     let mut trials = group.only_weekly(trials, &weekly);
     // The charts are not part of this project.
     if std::env::var_os("VAULTQUAKE_CHARTS").is_some() {
@@ -35,6 +38,8 @@ pub fn run_all(group: &mut Group) {
     group.require_one_thread();
     group.run(trials);
 }
+
+const TOOL_VARIABLES: [&str; 4] = ["CHART", "DOCKER_CONFIG", "KUBECONFIG", "PATH"];
 
 /// A cluster of `tests/platforms`. Dropping it removes it.
 struct Cluster {
@@ -91,23 +96,48 @@ impl Cluster {
         Shell::start(&self.folder, &self.variables(), &self.secrets())
     }
 
-    /// Returns its run folder.
-    fn rehearse(&self, name: &str, options: &[&str]) -> PathBuf {
+    /// Vaultquake in the team's folder, with the variables that lead to their tools.
+    fn command(&self, arguments: &[&str]) -> Command {
         let mut command = vaultquake();
-        command.current_dir(&self.folder).args([
-            "rehearse",
-            "--like",
-            "infra",
-            "--from",
-            &self.servers[0],
-            "--out",
-            name,
-        ]);
-        let ended = Running::start(&self.folder, command.args(options)).end(3 * RUN_WITHIN);
-        // A busy machine can leave the verdict undecided.
-        assert!(matches!(ended.code, Some(0 | 2)), "{}", ended.all());
+        let is_of_tools = |(name, _): &(String, String)| TOOL_VARIABLES.contains(&&**name);
+        command
+            .current_dir(&self.folder)
+            .envs(self.variables().into_iter().filter(is_of_tools))
+            .args(arguments);
+        command
+    }
+
+    fn start_rehearsal(&self, name: &str, options: &[&str]) -> Running {
+        let mut command =
+            self.command(&["rehearse", "--like", "infra", "--from", &self.servers[0], "--out", name]);
+        Running::start(&self.folder, command.args(options))
+    }
+
+    fn newest_run(&self, name: &str) -> PathBuf {
         let folders = fs::read_dir(self.folder.join(name)).unwrap().map(|entry| entry.unwrap().path());
         folders.filter(|folder| folder.is_dir() && !folder.is_symlink()).max().unwrap()
+    }
+
+    /// Returns its run folder.
+    fn rehearse(&self, name: &str, options: &[&str]) -> PathBuf {
+        let ended = self.start_rehearsal(name, options).end(5 * RUN_WITHIN);
+        // A busy machine can leave the verdict inconclusive.
+        assert!(matches!(ended.code, Some(0 | 2)), "{}", ended.all());
+        self.newest_run(name)
+    }
+
+    /// Saves a snapshot and its keys, and returns the options that name them.
+    fn back_up(&self, clients: &Clients) -> Vec<&'static str> {
+        clients.save_snapshot(&self.folder.join("backup.snap"));
+        fs::write(self.folder.join("keys"), self.secrets().shares.join("\n")).unwrap();
+        let mut options = vec!["--snapshot", "backup.snap", "--keys", "keys"];
+        if self.folder.join("seal.hcl").exists() {
+            options.extend(["--seal", "seal.hcl"]);
+        }
+        for file in options.iter().skip(1).step_by(2) {
+            fs::set_permissions(self.folder.join(file), fs::Permissions::from_mode(0o600)).unwrap();
+        }
+        options
     }
 
     fn ready(&self, run: &Path) -> Ended {
@@ -129,24 +159,37 @@ fn follow(platform: &str) -> Result<(), Failed> {
     let secrets = cluster.secrets();
     let clients = Clients::new(&cluster.read("addresses"), &secrets.token);
     fs::write(cluster.folder.join("login.json"), clients.set_up().to_string())?;
-    let run = cluster.rehearse("upgrade", &["--to", &cluster.servers[1]]);
+    let mut options = cluster.back_up(&clients);
+    options.extend(["--to", &cluster.servers[1]]);
+    if platform == "helm" {
+        options.extend(["--disposable-context", "vaultquake-test"]);
+    }
+    let production = copied_project::state_of(&cluster);
+    let run = cluster.rehearse("upgrade", &options);
+    assert_eq!(copied_project::state_of(&cluster), production);
     let sheet: RehearsalReport = serde_json::from_str(&cluster.read(run.join("copy.json")))?;
+    let plan = sheet.plan.ok_or("no plan")?;
+    let was_copied = plan.proof.as_ref().and_then(Proof::complete_trial).is_some();
+    assert_eq!(was_copied, platform != "systemd", "{}\n{:?}", sheet.copy.headline, plan.proof);
     let page = cluster.read(run.join("copy.md"));
+    assert!(!page.contains("nothing was searched"), "{page}");
     let version = || clients.request(Method::GET, "sys/seal-status", None)["version"].clone();
 
     clients.start_writing();
     let mut shell = cluster.shell();
     begin_and_give_up(&cluster, &mut shell, &page, &run);
     let began = Instant::now();
-    let snapshot_at = upgrade(&mut shell, &page);
+    // The rehearsal has already followed the plain upgrade on a copy.
+    let snapshot_at =
+        if was_copied { lose_the_lead_midway(&mut shell, &page) } else { upgrade(&mut shell, &page) };
     let outage = clients.longest_outage(began);
-    let promised = sheet.plan.ok_or("no plan")?.outages.iter().map(|it| it.longest_ms).fold(0.0, f64::max);
-    let promised = Duration::from_secs_f64(promised / 1e3);
-    eprintln!("the outage was {outage:.1?}, and the page says {promised:.1?}");
+    let stated = plan.outages.iter().map(|it| it.longest_ms).fold(0.0, f64::max);
+    let stated = Duration::from_secs_f64(stated / 1e3);
+    eprintln!("the outage was {outage:.1?}, and the page says {stated:.1?}");
     assert_eq!(version(), sheet.copy.to.version);
     assert_nothing_lost(&clients, Instant::now());
 
-    // The way back may be walked on another day.
+    // The rollback may come on another day.
     let mut shell = cluster.shell();
     for block in blocks(&page, "").iter().take(2).chain(&blocks(&page, "S")) {
         shell.follow(block);
@@ -158,15 +201,10 @@ fn follow(platform: &str) -> Result<(), Failed> {
     assert_nothing_lost(&clients, snapshot_at);
     assert_eq!(clients.refusals(), 0, "clients have reached an empty cluster");
 
-    restore(&cluster)?;
+    restore(&cluster, &clients);
     assert_nothing_lost(&clients, snapshot_at);
-
-    lose_the_lead_midway(&mut shell, &page);
-    assert_eq!(version(), sheet.copy.to.version);
-    assert!(
-        outage.abs_diff(promised) <= (promised / 4).max(Duration::from_secs(3)),
-        "{outage:?}, not {promised:?}"
-    );
+    let is_as_stated = outage.abs_diff(stated) <= (stated / 4).max(Duration::from_secs(3));
+    assert!(was_copied || is_as_stated, "{outage:?}, not {stated:?}");
     Ok(())
 }
 
@@ -211,7 +249,9 @@ fn upgrade(shell: &mut Shell, page: &str) -> Instant {
 }
 
 /// Once an upgraded node leads, no node goes back, the snapshot stays, and the other steps still work.
-fn lose_the_lead_midway(shell: &mut Shell, page: &str) {
+/// Returns the time just before that snapshot.
+fn lose_the_lead_midway(shell: &mut Shell, page: &str) -> Instant {
+    let snapshot_at = Instant::now();
     let steps = blocks(page, "");
     let second_snapshot = steps.iter().position(|block| block.title.contains("second snapshot")).unwrap();
     for block in &steps[2..second_snapshot] {
@@ -226,23 +266,12 @@ fn lose_the_lead_midway(shell: &mut Shell, page: &str) {
     for block in &steps[second_snapshot + 1..] {
         shell.follow(block);
     }
+    snapshot_at
 }
 
 /// The runbook refuses the living cluster, and brings its snapshot back to empty nodes.
-fn restore(cluster: &Cluster) -> Result<(), Failed> {
-    let mut files = fs::read_dir(&cluster.folder)?.map(|entry| entry.unwrap().path());
-    let snapshot =
-        files.find(|file| file.extension().is_some_and(|ending| ending == "snap")).ok_or("no snapshot")?;
-    fs::copy(snapshot, cluster.folder.join("backup.snap"))?;
-    let keys = cluster.folder.join("keys");
-    fs::write(&keys, cluster.secrets().shares.join("\n"))?;
-    fs::set_permissions(&keys, fs::Permissions::from_mode(0o600))?;
-    let mut options = vec!["--restore", "--snapshot", "backup.snap", "--keys", "keys"];
-    let seal = cluster.folder.join("seal.hcl");
-    if seal.exists() {
-        fs::set_permissions(seal, fs::Permissions::from_mode(0o600))?;
-        options.extend(["--seal", "seal.hcl"]);
-    }
+fn restore(cluster: &Cluster, clients: &Clients) {
+    let options = [vec!["--restore"], cluster.back_up(clients)].concat();
     let run = cluster.rehearse("restore", &options);
     let steps = blocks(&cluster.read(run.join("runbook.md")), "");
     let mut shell = cluster.shell();
@@ -255,5 +284,4 @@ fn restore(cluster: &Cluster) -> Result<(), Failed> {
     for block in &steps[2..] {
         shell.follow(block);
     }
-    Ok(())
 }
