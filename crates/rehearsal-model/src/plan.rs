@@ -215,6 +215,7 @@ pub struct PlanCommand {
 /// What shows that the steps of a plan work on the team's platform.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "kebab-case")]
+#[expect(clippy::large_enum_variant, reason = "a rehearsal has only one")]
 pub enum Proof {
     /// The steps ran on a copy of the platform.
     Platform(PlatformTrial),

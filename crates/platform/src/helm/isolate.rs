@@ -63,7 +63,7 @@ pub fn values(install: &mut HelmInstall, seal: Option<&SealSubstitute>) -> Resul
 ///
 /// # Errors
 /// What in them reaches beyond the copy, as a clause.
-pub fn check(objects: &Vec<Value>) -> Result<Value> {
+pub fn check(objects: &[Value]) -> Result<Value> {
     for object in objects.iter().filter(|object| object.is_object()) {
         let kind = object["kind"].as_str().unwrap_or_default();
         let name = object["metadata"]["name"].as_str().unwrap_or_default();
@@ -104,7 +104,7 @@ mod tests {
 
     fn checked(kind: &str, spec: Value) -> Result<Value> {
         let set = json!({ "kind": "StatefulSet", "spec": { "hostNetwork": false } });
-        check(&vec![set, Value::Null, json!({ "kind": kind, "metadata": { "name": "x" }, "spec": spec })])
+        check(&[set, Value::Null, json!({ "kind": kind, "metadata": { "name": "x" }, "spec": spec })])
     }
 
     #[test]

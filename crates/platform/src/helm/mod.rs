@@ -149,8 +149,10 @@ impl HelmCopy {
                 .arg("-f")
                 .arg(&side.values);
             let rendered = output(&mut template).context("`helm template` failed")?;
-            let found =
-                isolate::check(&serde_saphyr::from_multiple(&rendered).map_err(|_| "the chart is no YAML")?)?;
+            let found = isolate::check(
+                &serde_saphyr::from_multiple::<serde_json::Value>(&rendered)
+                    .map_err(|_| "the chart is no YAML")?,
+            )?;
             if workload.is_null() {
                 workload = found;
             }
