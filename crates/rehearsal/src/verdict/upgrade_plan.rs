@@ -75,7 +75,8 @@ fn way_back(plan: &mut UpgradePlan, row: &mut WayBackRow, lacks_snapshot: bool, 
         match (rollback.by, &rollback.error) {
             (RollbackMethod::Snapshot, None) => {}
             (RollbackMethod::Snapshot, Some(error)) => found.add_obstacle(
-                "the rollback".into(),
+                // Accept files name the difference so.
+                "the way back".into(),
                 format!("The rollback with the snapshot failed: {error}."),
                 "Read `logs/*.way-back.log`. Do not upgrade before you have restored a snapshot.",
             ),
