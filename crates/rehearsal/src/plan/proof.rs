@@ -60,8 +60,8 @@ const CAN_LEAD: &str = r#"can_lead() {
 }"#;
 
 /// It sends no token, so any standby may answer it.
-const BY_CURL: &str = r#"curl -fsS -m 5 -o /dev/null ${VAULT_CACERT:+--cacert "$VAULT_CACERT"} \
-  ${VAULT_CLIENT_CERT:+--cert "$VAULT_CLIENT_CERT" --key "$VAULT_CLIENT_KEY"} \
+const BY_CURL: &str = r#"curl -fsS -m 5 -o /dev/null ${VAULT_CACERT:+--cacert "${VAULT_CACERT-}"} \
+  ${VAULT_CLIENT_CERT:+--cert "${VAULT_CLIENT_CERT-}" --key "${VAULT_CLIENT_KEY-}"} \
   "$CLIENT_ADDRESS/v1/sys/health?standbyok=true&perfstandbyok=true""#;
 
 pub struct Checks<'c> {

@@ -136,7 +136,7 @@ fn every_block_is_valid_bash_and_every_variable_is_asked_for() {
             let is_of_name =
                 |letter: &char| letter.is_ascii_uppercase() || letter.is_ascii_digit() || *letter == '_';
             let name: String = after.chars().take_while(is_of_name).collect();
-            let is_known = name.len() < 2 || ["TOKEN", "SECONDS", "VAULT_CACERT"].contains(&&*name);
+            let is_known = name.len() < 2 || ["TOKEN", "SECONDS"].contains(&&*name);
             assert!(is_known || page.contains(&format!("need {name} ")), "{name} on {platform:?}");
         }
     }
