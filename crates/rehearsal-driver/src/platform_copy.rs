@@ -119,7 +119,7 @@ impl PlatformCopy<'_> {
         let kind = kind.unwrap_or(SHAMIR);
         let has_own_seal = [SHAMIR, STATIC].contains(&kind);
         let is_of_helm = matches!(self.original, Original::Helm(_));
-        let (plan, _relay) = match &self.snapshot {
+        let (plan, relay) = match &self.snapshot {
             _ if has_own_seal => (None, None),
             Some(_) if is_of_helm => {
                 return Ok(Err(
@@ -136,7 +136,7 @@ impl PlatformCopy<'_> {
             .map_err(CommandError::setup)?;
         let _open = kms.as_ref().map(CopySeal::open);
         let seal = match &kms {
-            Some(kms) if _relay.is_some() => {
+            Some(kms) if relay.is_some() => {
                 let description = "Its seal reached only the key of --seal, through a relay.".to_owned();
                 Some(SealSubstitute::with_kms(kms.stanza(), description))
             }

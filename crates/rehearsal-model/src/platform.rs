@@ -36,6 +36,18 @@ pub struct ComposeProject {
     pub builds_image: bool,
 }
 
+impl ComposeProject {
+    /// A sidecar loses its network when the container of this service stops.
+    pub fn sidecars_of(&self, service: &str) -> impl Iterator<Item = &String> {
+        self.sidecars.iter().filter(move |(_, of)| *of == service).map(|(sidecar, _)| sidecar)
+    }
+
+    /// The balancers that are no sidecars.
+    pub fn separate_balancers(&self) -> impl Iterator<Item = &String> {
+        self.balancers.iter().filter(|service| !self.sidecars.contains_key(*service))
+    }
+}
+
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct StatefulSet {
     pub name: Option<String>,

@@ -10,10 +10,8 @@ const TABLE: &str = "inet vaultquake";
 impl ComposeCopy<'_> {
     pub(super) fn hooks_of(&self, service: &str) -> Value {
         let container = self.container(service);
-        // A sidecar loses its network when the container stops that it shares it with.
-        let sidecars = self.projects.today.sidecars.iter().filter(|(_, of)| *of == service);
-        let restarts =
-            sidecars.map(|(sidecar, _)| format!(" && docker restart -t 0 {}", self.container(sidecar)));
+        let sidecars = self.projects.today.sidecars_of(service);
+        let restarts = sidecars.map(|sidecar| format!(" && docker restart -t 0 {}", self.container(sidecar)));
         let mut hooks = json!({
             "kill": format!("docker kill {container}"),
             "stop": format!("docker stop -t 25 {container}"),

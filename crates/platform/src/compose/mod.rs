@@ -373,8 +373,7 @@ SET_NEW='touch {NEW_FILES}' SET_OLD='rm -f {NEW_FILES}'"#
     }
 
     fn balancers(&self) -> Vec<String> {
-        let ComposeProject { balancers, sidecars, .. } = &self.projects.today;
-        balancers.iter().filter(|name| !sidecars.contains_key(*name)).cloned().collect()
+        self.projects.today.separate_balancers().cloned().collect()
     }
 
     fn hooks(&self, node: &str) -> Value {

@@ -103,8 +103,7 @@ pub struct HelmCopy {
     upgrade: Upgrade,
     namespace: Namespace,
     release: String,
-    /// The name of the StatefulSet, and that of its container with the server.
-    workload: [String; 2],
+    stateful_set: String,
     /// For the old and the new version.
     sides: [Side; 2],
     differences: Vec<String>,
@@ -188,18 +187,18 @@ impl HelmCopy {
             }
         };
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
-        let names = [text(&workload["metadata"]["name"]), text(&server["name"])];
+        let stateful_set = text(&workload["metadata"]["name"]);
         upgrade.cluster.version_lines = None;
         upgrade.cluster.platform = Some(Platform::Kubernetes(StatefulSet {
-            name: Some(names[0].clone()),
-            container: Some(names[1].clone()),
+            name: Some(stateful_set.clone()),
+            container: Some(text(&server["name"])),
             headless_service: Some(text(&workload["spec"]["serviceName"])),
             namespace: Some(namespace.name.clone()),
             context: Some(context),
             applier,
             ..set
         }));
-        Ok(Self { upgrade, namespace, release, workload: names, sides, differences, proxy: None })
+        Ok(Self { upgrade, namespace, release, stateful_set, sides, differences, proxy: None })
     }
 
     fn kubectl(&self, arguments: &str) -> String {
@@ -281,7 +280,7 @@ CHART={} APPLY_OLD={old} APPLY_NEW={new}"#,
     }
 
     fn start(&self, _node: &str) -> String {
-        let exists = self.kubectl(&format!("get statefulset {}", self.workload[0]));
+        let exists = self.kubectl(&format!("get statefulset {}", self.stateful_set));
         format!("{exists} >/dev/null 2>&1 || eval \"$APPLY_OLD\"")
     }
 
@@ -332,7 +331,7 @@ CHART={} APPLY_OLD={old} APPLY_NEW={new}"#,
         let mut commands = vec![events];
         for index in 0..self.upgrade.cluster.nodes.len() {
             let mut logs = self.namespace.kubectl();
-            logs.args(["logs", &format!("{}-{index}", self.workload[0]), "--all-containers", "--prefix"]);
+            logs.args(["logs", &format!("{}-{index}", self.stateful_set), "--all-containers", "--prefix"]);
             logs.args(["--ignore-errors", "--tail=300", &format!("--since={seconds}s")]);
             commands.push(logs);
         }

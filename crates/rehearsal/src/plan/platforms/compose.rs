@@ -24,11 +24,9 @@ impl Compose<'_> {
         self.setting.nodes.iter().map(|node| self.target(node)).collect::<Vec<_>>().join(" ")
     }
 
-    /// The service of the node, and its sidecars. A sidecar loses its network with the container that it
-    /// shares.
     fn with_sidecars(&self, node: &Node) -> String {
-        let own = self.project.sidecars.iter().filter(|(_, of)| node.planned.service.as_ref() == Some(of));
-        own.fold(self.target(node), |services, (sidecar, _)| format!("{services} {}", shell_quote(sidecar)))
+        let own = node.planned.service.iter().flat_map(|service| self.project.sidecars_of(service));
+        own.fold(self.target(node), |services, sidecar| format!("{services} {}", shell_quote(sidecar)))
     }
 
     fn all_with_sidecars(&self) -> String {
@@ -37,9 +35,7 @@ impl Compose<'_> {
 
     fn with_balancers(&self, verb: &str) -> Vec<String> {
         self.project
-            .balancers
-            .iter()
-            .filter(|service| !self.project.sidecars.contains_key(*service))
+            .separate_balancers()
             .map(|service| self.compose(&format!("{verb} {}", shell_quote(service))))
             .collect()
     }
