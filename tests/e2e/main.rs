@@ -59,6 +59,7 @@ const BESIDE_A_BUILD: Groups = &[
     ("scenarios", scenarios::run_all),
     ("field", field::run_all),
     ("live", live::run_all),
+    ("following", following::run_all),
     ("differences", differences::run_all),
     ("hosts", hosts::run_all),
     ("twin", twin::run_all),
@@ -90,7 +91,7 @@ const ON_A_CALM_MACHINE: Groups = &[
     ("live", live::run_on_a_calm_machine),
     ("twin", twin::run_on_a_calm_machine),
     ("applications", applications::run_on_a_calm_machine),
-    ("following", following::run_all),
+    ("following", following::run_on_a_calm_machine),
     ("vault", vault::run_on_a_calm_machine),
 ];
 

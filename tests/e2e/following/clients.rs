@@ -13,6 +13,7 @@ use vaultquake_client::{Client, Endpoint, Response, TlsMaterial};
 const EVERY: Duration = Duration::from_millis(100);
 const RESPONSE_WITHIN: Duration = Duration::from_secs(2);
 const STANDBY_LAG_MAX: Duration = Duration::from_secs(2);
+const NODES: usize = 3;
 const SERVES_WITHIN: Duration = Duration::from_secs(120);
 
 #[derive(Default)]
@@ -69,7 +70,14 @@ impl Clients {
         })
     }
 
+    /// Waits until every node votes, because a rehearsal plans only for the voters of a snapshot.
     pub fn save_snapshot(&self, path: &Path) {
+        wait_for("a vote for every node", SERVES_WITHIN, || {
+            let raft = self.request(Method::GET, "sys/storage/raft/configuration", None);
+            let servers = raft["data"]["config"]["servers"].as_array()?;
+            let voters = servers.iter().filter(|server| server["voter"] == true).count();
+            if voters == NODES { Some(()) } else { None }
+        });
         let of_node = |endpoint| {
             let client = Client::new(endpoint).unwrap().with_token(&self.routes.token);
             self.runtime.block_on(client.get_bytes("sys/storage/raft/snapshot")).ok()

@@ -11,12 +11,16 @@ use std::fs;
 use std::net::TcpListener;
 use std::process::Command;
 
-const OF_PRODUCTION: &str = "--filter label=com.docker.compose.project=vq-following";
 const AUDIT_FOLDER: &str = "/var/log/audit";
 
-/// The output of a script that must succeed.
+/// The output of a script that must succeed. In it, `$project` is the name of the team's Compose project, and
+/// `$production` is the filter for its parts.
 fn sh(cluster: &Cluster, script: &str) -> String {
-    let ended = Command::new("bash").args(["-ec", script]).current_dir(&cluster.folder).output().unwrap();
+    let project = format!("vq-following-{}", cluster.folder.file_name().unwrap().display());
+    let mut bash = Command::new("bash");
+    bash.env("production", format!("--filter=label=com.docker.compose.project={project}"));
+    let ended =
+        bash.env("project", project).args(["-ec", script]).current_dir(&cluster.folder).output().unwrap();
     assert!(ended.status.success(), "{script}: {}", String::from_utf8_lossy(&ended.stderr));
     String::from_utf8_lossy(&ended.stdout).trim().to_owned()
 }
@@ -25,17 +29,17 @@ fn sh(cluster: &Cluster, script: &str) -> String {
 pub fn state_of(cluster: &Cluster) -> String {
     let of_container = "{{.Id}} {{.Image}} {{.State.StartedAt}} {{.State.Status}} {{json .NetworkSettings}}";
     let script = format!(
-        "docker ps -aq {OF_PRODUCTION} | sort | xargs -r docker inspect --format '{of_container}'
-         docker volume ls -q {OF_PRODUCTION} | sort | xargs -r docker volume inspect
-         docker network ls -q {OF_PRODUCTION} | sort | xargs -r docker network inspect --format '{{{{json .Containers}}}}'
-         docker images --format '{{{{.Repository}}}}:{{{{.Tag}}}} {{{{.ID}}}}' 'vq-following/*/*' | sort
+        "docker ps -aq $production | sort | xargs -r docker inspect --format '{of_container}'
+         docker volume ls -q $production | sort | xargs -r docker volume inspect
+         docker network ls -q $production | sort | xargs -r docker network inspect --format '{{{{json .Containers}}}}'
+         docker images --format '{{{{.Repository}}}}:{{{{.Tag}}}} {{{{.ID}}}}' \"$project/*/*\" | sort
          find infra -printf '%p %m %u %i %T@\\n' | sort"
     );
     sh(cluster, &script)
 }
 
 pub fn beside_production() -> Result<(), Failed> {
-    let cluster = Cluster::up("compose");
+    let cluster = Cluster::up("compose", "beside-production");
     let clients = Clients::new(&cluster.read("addresses"), &cluster.secrets().token);
     fs::write(cluster.folder.join("login.json"), clients.set_up().to_string())?;
     let production = state_of(&cluster);
@@ -70,7 +74,7 @@ fn a_killed_copy_had_no_route_and_is_removed(cluster: &Cluster, clients: &Client
             ),
         )
     };
-    let production = sh(cluster, &format!("docker ps -q {OF_PRODUCTION} | head -n 1"));
+    let production = sh(cluster, "docker ps -q $production | head -n 1");
     let machine = inspect(&production, "Gateway");
     assert_ne!(connects(&production, &machine, port), "", "the probe works");
     assert_ne!(connects(&node, "safe-a", 8200), "", "the copy has its own nodes");
@@ -111,7 +115,7 @@ fn an_audit_folder_on_no_volume_stops_the_upgrade(cluster: &Cluster, clients: &C
     sh(
         cluster,
         &format!(
-            "docker ps -q {OF_PRODUCTION} | xargs -I ID docker exec -u 0 ID install -d -o 100 {AUDIT_FOLDER}"
+            "docker ps -q $production | xargs -I ID docker exec -u 0 ID install -d -o 100 {AUDIT_FOLDER}"
         ),
     );
     let device = json!({ "type": "file", "options": { "file_path": format!("{AUDIT_FOLDER}/audit.log") } });

@@ -11,7 +11,7 @@ use crate::harness::{Ended, RUN_WITHIN, Running, place, vaultquake};
 use crate::hosts::has_namespaces;
 use crate::live::copied::{FROM, TO};
 use clients::Clients;
-use libtest_mimic::Failed;
+use libtest_mimic::{Failed, Trial};
 use reqwest::Method;
 use shell::{Block, Secrets, Shell, blocks};
 use std::fs;
@@ -23,20 +23,24 @@ use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
 use vaultquake_rehearsal_model::{Proof, RehearsalReport};
 
 pub fn run_all(group: &mut Group) {
-    let trial = |platform: &'static str| {
-        group.trial(platform, || has_namespaces().and_then(|()| engine()), move |()| follow(platform))
-    };
-    let weekly = ["compose-auto-unseal", "systemd"];
-    let mut trials: Vec<_> = ["compose"].into_iter().chain(weekly).map(trial).collect();
     let needs = || has_namespaces().and_then(|()| engine());
-    trials.push(group.trial("a_copy_beside_production", needs, |()| copied_project::beside_production()));
-    let mut trials = group.only_weekly(trials, &weekly);
+    let beside = group.trial("a_copy_beside_production", needs, |()| copied_project::beside_production());
+    group.share_machine(vec![on_platform(group, "compose"), beside]);
+}
+
+pub fn run_on_a_calm_machine(group: &mut Group) {
+    let weekly = ["compose-auto-unseal", "systemd"];
+    let mut trials = group.only_weekly(weekly.map(|platform| on_platform(group, platform)).into(), &weekly);
     // The charts are not part of this project.
     if std::env::var_os("VAULTQUAKE_CHARTS").is_some() {
-        trials.push(trial("helm"));
+        trials.push(on_platform(group, "helm"));
     }
     group.require_one_thread();
     group.run(trials);
+}
+
+fn on_platform(group: &Group, platform: &'static str) -> Trial {
+    group.trial(platform, || has_namespaces().and_then(|()| engine()), move |()| follow(platform))
 }
 
 const TOOL_VARIABLES: [&str; 4] = ["CHART", "DOCKER_CONFIG", "KUBECONFIG", "PATH"];
@@ -49,11 +53,11 @@ struct Cluster {
 }
 
 impl Cluster {
-    fn up(platform: &str) -> Self {
+    fn up(platform: &str, folder: &str) -> Self {
         let named = std::env::var("VQ_UPGRADE").unwrap_or(format!("{FROM} {TO}"));
         let (from, to) = named.split_once(' ').expect("VQ_UPGRADE names two servers");
         let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/platforms").join(platform);
-        let cluster = Self { script, folder: place(platform), servers: [from.into(), to.into()] };
+        let cluster = Self { script, folder: place(folder), servers: [from.into(), to.into()] };
         let program = |server: &String| {
             let spec: ServerSpec = server.parse().unwrap();
             provision(&spec, &ProvisionOptions::from_env().unwrap(), &mut |_| {}).unwrap().path
@@ -155,7 +159,7 @@ impl Drop for Cluster {
 }
 
 fn follow(platform: &str) -> Result<(), Failed> {
-    let cluster = Cluster::up(platform);
+    let cluster = Cluster::up(platform, platform);
     let secrets = cluster.secrets();
     let clients = Clients::new(&cluster.read("addresses"), &secrets.token);
     fs::write(cluster.folder.join("login.json"), clients.set_up().to_string())?;
@@ -203,6 +207,7 @@ fn follow(platform: &str) -> Result<(), Failed> {
 
     restore(&cluster, &clients);
     assert_nothing_lost(&clients, snapshot_at);
+    // The copy has measured its own outage. Only an estimate is compared, on an idle machine.
     let is_as_stated = outage.abs_diff(stated) <= (stated / 4).max(Duration::from_secs(3));
     assert!(was_copied || is_as_stated, "{outage:?}, not {stated:?}");
     Ok(())
