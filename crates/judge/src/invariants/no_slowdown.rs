@@ -2,6 +2,7 @@
 //! load runs in both.
 
 use super::{Checked, violation};
+use crate::compare::metrics;
 use crate::facts::{Facts, QuietPeriod};
 use vaultquake_model::{
     Event, InvariantRow, RequestCost, UpgradeSide, Verdict, VersionCost, ViolationCode as Code,
@@ -32,7 +33,7 @@ pub fn check(facts: &Facts) -> Checked {
         ));
     }
     let coverage =
-        if cost.is_slower() && violations.is_empty() { Verdict::Inconclusive } else { Verdict::Pass };
+        if cost.may_be_slower() && violations.is_empty() { Verdict::Inconclusive } else { Verdict::Pass };
     Checked { checked: cost.compared(), coverage, note, violations }
 }
 
@@ -95,7 +96,7 @@ fn request_cost(facts: &Facts, period: &QuietPeriod) -> RequestCost {
 
 fn median(mut values: Vec<f64>, count_min: usize) -> Option<f64> {
     values.sort_by(f64::total_cmp);
-    if values.len() < count_min { None } else { Some(values[values.len() / 2]) }
+    if values.len() < count_min { None } else { Some(metrics::median(&values)) }
 }
 
 #[cfg(test)]
@@ -133,6 +134,7 @@ mod tests {
         assert_eq!(row_after(0.13, 3.0, 0.0), (Verdict::Pass, false));
         assert_eq!(row_after(0.3, 2.0, 0.0), (Verdict::Fail, true));
         assert_eq!(row_after(0.1, 30.0, 0.0), (Verdict::Fail, true));
-        assert_eq!(row_after(0.1, 30.0, 1.5), (Verdict::Pass, false));
+        assert_eq!(row_after(0.1, 30.0, 1.5), (Verdict::Inconclusive, false));
+        assert_eq!(row_after(0.1, 3.0, 1.5), (Verdict::Pass, false));
     }
 }

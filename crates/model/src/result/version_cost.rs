@@ -39,12 +39,19 @@ impl VersionCost {
         u64::from(self.cpu_ms().is_some()) + u64::from(self.read_ms().is_some() && !self.was_machine_busy)
     }
 
+    fn responds_later(&self) -> bool {
+        self.read_ms()
+            .is_some_and(|(old, new)| new >= LATENCY_FACTOR * old && new - old >= LATENCY_RISE_MIN_MS)
+    }
+
     pub fn is_slower(&self) -> bool {
         let needs_more_cpu = self.cpu_ms().is_some_and(|(old, new)| new >= CPU_FACTOR * old);
-        let responds_later = self
-            .read_ms()
-            .is_some_and(|(old, new)| new >= LATENCY_FACTOR * old && new - old >= LATENCY_RISE_MIN_MS);
-        needs_more_cpu || responds_later && !self.was_machine_busy
+        needs_more_cpu || self.responds_later() && !self.was_machine_busy
+    }
+
+    /// Also if a busy machine may be the cause.
+    pub fn may_be_slower(&self) -> bool {
+        self.is_slower() || self.responds_later()
     }
 
     /// Without a full stop, such as `CPU time for each request went from 2.1 ms to 2.2 ms, and …`.
