@@ -112,12 +112,8 @@ fn a_scenario_runs_on_a_copy(cluster: &Cluster) {
 
 /// The folder exists only inside the running containers, so no new container can lead.
 fn an_audit_folder_on_no_volume_stops_the_upgrade(cluster: &Cluster, clients: &Clients) {
-    sh(
-        cluster,
-        &format!(
-            "docker ps -q $production | xargs -I ID docker exec -u 0 ID install -d -o 100 {AUDIT_FOLDER}"
-        ),
-    );
+    let make_folder = format!("mkdir -p {AUDIT_FOLDER} && chown 100 {AUDIT_FOLDER}");
+    sh(cluster, &format!("docker ps -q $production | xargs -I ID docker exec -u 0 ID sh -c '{make_folder}'"));
     let device = json!({ "type": "file", "options": { "file_path": format!("{AUDIT_FOLDER}/audit.log") } });
     clients.request(Method::POST, "sys/audit/file", Some(device));
     let options = [cluster.back_up(clients), vec!["--to", &cluster.servers[1]]].concat();
