@@ -33,7 +33,8 @@ fn the_report_begins_with_the_clients() {
 fn the_page_has_every_section_and_no_script() {
     let no_go = verdict::judge(&moved_copy(), false);
     let page = report::copy_html(&no_go).replace("&#x2f;", "/");
-    for part in ["NO-GO", "Why not", "Not tested", "Way back", "Step by step", "cloud/aws", "secret/shop/017"]
+    for part in
+        ["NO-GO", "Why not", "Not tested", "Downgrade", "Step by step", "cloud/aws", "secret/shop/017"]
     {
         assert!(page.contains(part), "{part}");
     }

@@ -76,7 +76,7 @@ fn stage(stage: CopyStage) -> &'static str {
         CopyStage::Restore => "restore",
         CopyStage::Control => "restart, old version",
         CopyStage::Upgrade => "upgrade",
-        CopyStage::WayBack => "way back",
+        CopyStage::WayBack => "downgrade",
     }
 }
 

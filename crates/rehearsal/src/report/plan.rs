@@ -3,7 +3,7 @@
 use super::{clients, sections};
 use vaultquake_model::{BalancerHandling, Effect, RollbackMethod, Verdict, counted};
 use vaultquake_rehearsal_model::platform::Platform;
-use vaultquake_rehearsal_model::{DifferenceRow, PlanStep, Proof, RehearsalReport, UpgradePlan};
+use vaultquake_rehearsal_model::{DifferenceRow, PlanStep, Proof, RehearsalReport, RouteOutage, UpgradePlan};
 use vaultquake_report::document::ParagraphKind::{Normal, Small};
 use vaultquake_report::document::SectionKind::{Article, Folded, Main, Sub};
 use vaultquake_report::document::Shape::{Number, Prose};
@@ -232,18 +232,17 @@ fn of_clients(whole: &RehearsalReport, plan: &UpgradePlan, format: Format) -> Bl
             with_code(&changed(whole, |_| true), format)
                 .between("These unusual requests fail or change afterwards: ", ".")
         ),
-        outages(plan).map(Block::from),
+        outages(&plan.outages).map(Block::from),
         Small.text(with_code(&remarks.join(" "), format)),
     ]
 }
 
-pub(super) fn outages(plan: &UpgradePlan) -> Option<Table> {
-    let rows = plan
-        .outages
-        .iter()
-        .map(|it| vec![it.clients.clone(), coarse_duration(it.longest_ms), coarse_duration(it.total_ms)]);
+pub(super) fn outages(outages: &[RouteOutage]) -> Option<Table> {
+    let row = |it: &RouteOutage| {
+        vec![it.clients.clone(), coarse_duration(it.longest_ms), coarse_duration(it.total_ms)]
+    };
     let columns = [("Requests", Prose), ("Longest outage", Number), ("In all", Number)];
-    if plan.outages.is_empty() { None } else { Some(Table::new(&columns, rows)) }
+    if outages.is_empty() { None } else { Some(Table::new(&columns, outages.iter().map(row))) }
 }
 
 fn of_upgrade(plan: &UpgradePlan, format: Format) -> Block {

@@ -122,5 +122,5 @@ fn edits(change: &ChangeReport) -> Topic {
 }
 
 fn way_back(report: &UpgradeReport) -> Topic {
-    Topic::new("Way back", report.way_back.said.clone(), Table::default()).ranked(Rank::Summary)
+    Topic::new("Downgrade", report.way_back.said.clone(), Table::default()).ranked(Rank::Summary)
 }

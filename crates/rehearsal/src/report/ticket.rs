@@ -42,8 +42,8 @@ fn ticket(whole: &RehearsalReport, plan: &UpgradePlan, runbook: &str, format: Fo
         0 => String::new(),
         count => format!(", {} to mind on the day", counted(count as u64, "point")),
     };
-    let mut outages = plan.clone();
-    outages.outages.sort_by(|one, other| other.longest_ms.total_cmp(&one.longest_ms));
+    let mut outages = plan.outages.clone();
+    outages.sort_by(|one, other| other.longest_ms.total_cmp(&one.longest_ms));
     group![
         banner(report.verdict, &verdict, title(whole).into(), head),
         plan::outages(&outages).map(|table| Block::from(table.cut(OUTAGES_MAX, "rows in the runbook"))),

@@ -38,7 +38,7 @@ pub(super) async fn walk(run: &Run<'_>, before: &BeforeUpgrade) -> Result<()> {
         let _ = walk.stop_and_downgrade().await;
         Replicas::Tested.compare(cluster, run.journal, progress, run.stop).await;
         if !is_a_move {
-            walk.take(RollbackMethod::OldProgram, "the old program").await;
+            walk.take(RollbackMethod::OldProgram, "the old version").await;
         }
         walk.take(RollbackMethod::Snapshot, "the snapshot").await;
     };
@@ -65,7 +65,7 @@ impl Walk<'_> {
     }
 
     async fn take(&self, by: RollbackMethod, name: &str) {
-        self.run.progress.note(&format!("walking the way back by {name}"));
+        self.run.progress.note(&format!("rolling back with {name}"));
         let mut rollback = Rollback { by, steps: Vec::new(), error: None, leftovers: Vec::new() };
         let operator =
             self.take_steps(&mut rollback).await.explain(|error| without_credentials(&error.to_string()));

@@ -290,7 +290,7 @@ impl CopiedCluster {
             Ok(_) => RollbackResult::Opened { inventory: None },
             // The server was not even started.
             Err(BootstrapError::Cluster(ClusterError::Failed(reason))) => {
-                progress.step(&format!("the way back was not tried: {reason}"), began.elapsed());
+                progress.step(&format!("the downgrade was not tried: {reason}"), began.elapsed());
                 return;
             }
             Err(error) => RollbackResult::Refused { why: error.to_string() },
