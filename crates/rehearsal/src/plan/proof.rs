@@ -1,4 +1,4 @@
-//! The checks that an upgraded node is fit to lead, and that the balancer leads to the cluster.
+//! The checks that an upgraded node gets the writes and is fit to lead, and that the balancer reaches it.
 //!
 //! A standby opens no audit device and starts no plugin, so it looks healthy until it leads. By then the old
 //! version can no longer take over. So `can_lead` asks the leader which of them the cluster uses, and tries
@@ -59,6 +59,17 @@ const CAN_LEAD: &str = r#"can_lead() {
   } | as_server "$1" && echo "$1 serves, and can open its audit devices and plugins."
 }"#;
 
+/// Autopilot takes a node for healthy as long as that node reaches the leader, even if the leader cannot send
+/// it anything. An idle cluster writes nothing, so this wraps a value, which the policy `default` allows.
+const REPLICATES: &str = r#"applied() { status "$1" | sed -n 's/^raft_applied_index://p' | grep .; }
+has_applied() { [ "$(applied "$1")" -ge "$2" ]; }
+replicates() {
+  local first index
+  first=$(leader) && on "$first" write -wrap-ttl=10s sys/wrapping/wrap test=1 >/dev/null &&
+    index=$(applied "$first") || return
+  within 10 has_applied "$1" "$index" 2>/dev/null || { echo "$1 does not get the writes of the leader." >&2; return 1; }
+}"#;
+
 /// It sends no token, so any standby may answer it.
 const BY_CURL: &str = r#"curl -fsS -m 5 -o /dev/null ${VAULT_CACERT:+--cacert "${VAULT_CACERT-}"} \
   ${VAULT_CLIENT_CERT:+--cert "${VAULT_CLIENT_CERT-}" --key "${VAULT_CLIENT_KEY-}"} \
@@ -84,6 +95,7 @@ impl Checks<'_> {
             function("as_server", [self.commands.as_server()]),
             format!("probes='{}\n{PROBES}'", function("find_server", [FIND_SERVER])),
             CAN_LEAD.to_owned(),
+            REPLICATES.to_owned(),
             function("upgraded_can_lead", [upgraded]),
         ];
         if self.setting.cluster.balancer_switch.is_some() {

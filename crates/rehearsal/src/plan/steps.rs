@@ -197,7 +197,7 @@ within 10 leads {old} || return
             .platform(["gzip </dev/null >/dev/null".to_owned()])
             .platform(self.commands.preconditions())
             .request(format!("within 10 healthy {}", self.setting.nodes.len()))
-            .platform(["can_lead \"$(leader)\"".to_owned()]);
+            .platform(["can_lead \"$(leader)\"".to_owned(), "replicates \"$(leader)\"".to_owned()]);
         if self.setting.cluster.admin_socket.is_some() {
             script.platform(["ask_haproxy 'show cli level' | grep -x admin".to_owned()]);
         }
@@ -220,7 +220,7 @@ within 10 leads {old} || return
         PlanStep {
             title: "Check the cluster".into(),
             text: format!(
-                "This changes nothing. It tries the tools of the later steps, and prints the leader.{leader}"
+                "This changes no setting and no secret. It tries the tools of the later steps, and prints the leader.{leader}"
             ),
             commands: script.finish(),
             check: printed_done(),
@@ -310,6 +310,7 @@ within 10 leads {old} || return
             .request(format!("unseal {target}"))
             .platform(drain.map(|drain| tell(drain.put_back())))
             .request(self.healthy(0))
+            .platform([format!("within {} replicates {target}", setting.wait_s)])
             .platform(self.checks.through_balancer(node.planned.known_balancer_server()));
         if setting.key_threshold > 0 {
             sentences

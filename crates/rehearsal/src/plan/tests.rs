@@ -332,6 +332,24 @@ fn a_node_can_lead_only_with_every_audit_device_and_plugin() {
 }
 
 #[test]
+fn a_node_replicates_only_if_it_gets_a_new_write() {
+    let folder = tempfile::tempdir().unwrap();
+    let plan = written(|_, _| {});
+    let replicates = |status_of_b: &str| {
+        let stubs = format!(
+            "leader() {{ echo a; }}; within() {{ \"${{@:2}}\"; }}; index=7\n\
+             send() {{ case $* in *write*) index=8;; a*) echo raft_applied_index:$index;; *) echo {status_of_b};; esac; }}"
+        );
+        run_with(&plan, folder.path(), &stubs, "replicates b")
+    };
+    assert!(replicates("raft_applied_index:8").0);
+    for status in ["raft_applied_index:7", "sealed:true"] {
+        let (does, output) = replicates(status);
+        assert!(!does && output.contains("b does not get the writes"), "{status}: {output}");
+    }
+}
+
+#[test]
 fn no_snapshot_replaces_an_earlier_one() {
     let folder = tempfile::tempdir().unwrap();
     let stubs = r#"leads() { [ $1 = 1.21.1 ]; }; leader() { echo a; }; date() { echo $time; }; on() { gzip <<<$time; }"#;
