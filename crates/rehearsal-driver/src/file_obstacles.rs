@@ -128,7 +128,10 @@ impl Files<'_> {
             Some(location) => format!("{} (`{code}` at {location})", finding.what),
             None => format!("{} (`{code}`)", finding.what),
         };
-        if !rule.on_upgrade.bars(finding.harm) {
+        // The steps for a scaling group suspend its replacements.
+        let is_suspended = finding.code == Code::GroupReplacesSealed
+            && matches!(self.today.platform(), Platform::ScalingGroup(_));
+        if is_suspended || !rule.on_upgrade.bars(finding.harm) {
             if rule.on_upgrade.cautions() && finding.guesses.is_empty() {
                 review.cautions.push(what);
             }

@@ -157,6 +157,24 @@ fn a_group_that_refreshes_itself_bars_go() {
 }
 
 #[test]
+fn a_group_may_replace_sealed_nodes_only_if_the_steps_suspend_that() {
+    let checked =
+        "health_check_type = \"ELB\"\n  target_group_arns = [aws_lb_target_group.safe.arn]\n  min_size";
+    let group = GROUP.replace("min_size", checked)
+        + r#"resource "aws_lb_target_group" "safe" {
+  port = 8200
+  health_check { path = "/v1/sys/health?standbyok=true" }
+}"#;
+    let judged = |method: &str| {
+        let facts = format!("kind: deployment\nupgrade_by: {method}\n");
+        let files = [("main.tf", &*group), ("boot.sh", &boot_script()), ("vaultquake.yaml", &facts)];
+        review(&files, None, "vault@2.0.1")
+    };
+    assert_eq!(judged("replacement"), "");
+    assert_eq!(judged("in-place"), "risk group-replaces-sealed, platform");
+}
+
+#[test]
 fn a_group_that_is_named_after_the_version_bars_go() {
     let group = GROUP.replace("name = \"safe\"", "name = \"safe-${replace(var.release, \".\", \"-\")}\"");
     assert_eq!(
