@@ -134,7 +134,7 @@ mod tests {
         assert_eq!(row_after(0.13, 3.0, 0.0), (Verdict::Pass, false));
         assert_eq!(row_after(0.3, 2.0, 0.0), (Verdict::Fail, true));
         assert_eq!(row_after(0.1, 30.0, 0.0), (Verdict::Fail, true));
-        assert_eq!(row_after(0.1, 30.0, 1.5), (Verdict::Inconclusive, false));
+        assert_eq!(row_after(0.1, 30.0, 1.5), (Verdict::Inconclusive, true));
         assert_eq!(row_after(0.1, 3.0, 1.5), (Verdict::Pass, false));
     }
 }
