@@ -12,6 +12,17 @@ use std::net::TcpListener;
 use std::process::Command;
 
 const AUDIT_FOLDER: &str = "/var/log/audit";
+/// Its load is light, because other tests share the machine.
+const SCENARIO: &str = "name: light-leader-kill
+summary: Made by a test.
+blueprint: alphapulse
+warm_up: 1s
+steady: 3s
+load: [{ workload: kv2.write, route: leader, rate: 10/s }]
+timeline: [{ at: 0s, kill: leader, heal_after: 50s, heal_on_failover: true }]
+recovery: { hold: 3s }
+expect: [no-lost-writes]
+";
 
 /// The output of a script that must succeed. In it, `$project` is the name of the team's Compose project, and
 /// `$production` is the filter for its parts.
@@ -100,14 +111,14 @@ fn a_killed_copy_had_no_route_and_is_removed(cluster: &Cluster, clients: &Client
 }
 
 fn a_scenario_runs_on_a_copy(cluster: &Cluster) {
-    let arguments = ["run", "leader-kill", "--like", "infra", "--backend", "docker", "--out", "scenario"];
+    fs::write(cluster.folder.join("kill.yaml"), SCENARIO).unwrap();
+    let arguments = ["run", "kill.yaml", "--like", "infra", "--backend", "docker", "--out", "scenario"];
     let ended = Running::start(&cluster.folder, &mut cluster.command(&arguments)).end(2 * RUN_WITHIN);
     assert!(matches!(ended.code, Some(0 | 2)), "{}", ended.all());
     let result = cluster.read(cluster.newest_run("scenario").join("result.json"));
     let result: vaultquake_model::RunResult = serde_json::from_str(&result).unwrap();
-    assert!(
-        result.overrides.concat().contains("a copy of your Compose project") && !result.failovers.is_empty()
-    );
+    assert!(result.overrides.concat().contains("a copy of your Compose project"));
+    assert!(!result.failovers.is_empty(), "{}", ended.all());
 }
 
 /// The folder exists only inside the running containers, so no new container can lead.
