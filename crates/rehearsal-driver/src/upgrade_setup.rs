@@ -353,6 +353,13 @@ impl Upgrade<'_> {
         let config = next.map(|next| self.add_next_files(scenario, next));
         let config = config.transpose().context("--to-files")?.flatten();
         scenario.deployment.rehearsal = Some(Rollout { config }.into());
+        // After a copy of the platform has run the new files, the servers run without hosts to take them.
+        if twin.spec.is_rewritten && !self.twin.spec.is_rewritten {
+            for host in &mut scenario.deployment.hosts.listed {
+                host.next_config.clear();
+                host.next_environment = None;
+            }
+        }
         twin.check_start(scenario, SuiteBackend::Process)
     }
 
