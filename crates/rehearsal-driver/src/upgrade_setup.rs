@@ -89,7 +89,13 @@ impl Upgrade<'_> {
             twin = twin.with_servers_alone();
             let bytes = self.snapshot.map(|snapshot| snapshot.seen.bytes);
             run.scenario = planned(&run.from, run.last_server(), bytes, &Arc::new(twin.clone()))?.scenario;
-            self.add_steps(&twin, &mut run, next.as_ref()).map_err(usage)?;
+            self.add_steps(&mut run, next.as_ref()).map_err(usage)?;
+            // The copy has run the new files, and the servers alone have no hosts to take them.
+            for host in &mut run.scenario.deployment.hosts.listed {
+                host.next_config.clear();
+                host.next_environment = None;
+            }
+            twin.check_start(&run.scenario, SuiteBackend::Process).map_err(usage)?;
         }
         find_programs(&mut run.scenario, Some(&run.from.binary), &SearchPath::of_this_machine())
             .map_err(CommandError::setup)?;
@@ -208,7 +214,8 @@ impl Upgrade<'_> {
     pub fn prepare(&self, run: &mut RunPlan, rehearsal: &mut Rehearsal) -> Result<Prepared, CommandError> {
         self.check_context()?;
         let next = self.read_next_files().context("--to-files").map_err(usage)?;
-        self.add_steps(self.twin, run, next.as_ref()).map_err(usage)?;
+        self.add_steps(run, next.as_ref()).map_err(usage)?;
+        self.twin.check_start(&run.scenario, SuiteBackend::Process).map_err(usage)?;
         let (cluster, predictions) = self.review(run, next.as_ref(), rehearsal).map_err(usage)?;
         let mut placed = run.scenario.clone();
         self.twin.place(&mut placed, true, &run.from.server);
@@ -315,7 +322,7 @@ impl Upgrade<'_> {
         Ok((cluster, review.predictions))
     }
 
-    fn add_steps(&self, twin: &Twin, run: &mut RunPlan, next: Option<&Sources>) -> Result<()> {
+    fn add_steps(&self, run: &mut RunPlan, next: Option<&Sources>) -> Result<()> {
         let is_a_move = run.from.server.product != run.last_server().server.product;
         let method = self.sources.upgrade_method();
         let scenario = &mut run.scenario;
@@ -353,14 +360,7 @@ impl Upgrade<'_> {
         let config = next.map(|next| self.add_next_files(scenario, next));
         let config = config.transpose().context("--to-files")?.flatten();
         scenario.deployment.rehearsal = Some(Rollout { config }.into());
-        // After a copy of the platform has run the new files, the servers run without hosts to take them.
-        if twin.spec.is_rewritten && !self.twin.spec.is_rewritten {
-            for host in &mut scenario.deployment.hosts.listed {
-                host.next_config.clear();
-                host.next_environment = None;
-            }
-        }
-        twin.check_start(scenario, SuiteBackend::Process)
+        Ok(())
     }
 
     /// Returns the options of the first node.
