@@ -128,10 +128,8 @@ impl Files<'_> {
             Some(location) => format!("{} (`{code}` at {location})", finding.what),
             None => format!("{} (`{code}`)", finding.what),
         };
-        // The steps for a scaling group suspend its replacements.
-        let is_suspended = finding.code == Code::GroupReplacesSealed
-            && matches!(self.today.platform(), Platform::ScalingGroup(_));
-        if is_suspended || !rule.on_upgrade.bars(finding.harm) {
+        let has_steps_for_group = matches!(self.today.platform(), Platform::ScalingGroup(_));
+        if !rule.on_upgrade.bars(finding.harm, has_steps_for_group) {
             if rule.on_upgrade.cautions() && finding.guesses.is_empty() {
                 review.cautions.push(what);
             }

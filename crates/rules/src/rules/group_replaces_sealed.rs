@@ -5,7 +5,7 @@ use super::*;
 
 pub const RULE: Rule = Rule {
     harm: Harm::LosesData,
-    on_upgrade: OnUpgrade::Bars,
+    on_upgrade: OnUpgrade::BarsUnlessSuspended,
     summary: "A scaling group replaces sealed nodes.",
     explanation: "If all nodes stay sealed, as while the KMS is away, it replaces them all.",
     example: "health_check_type = \"ELB\"\npath = \"/v1/sys/health?standbyok=true\"",
