@@ -191,6 +191,10 @@ within 10 leads {old} || return
         format!("within {} healthy {}", self.setting.wait_s, self.setting.nodes.len() + more_voters)
     }
 
+    fn replicates(&self, target: &str) -> String {
+        format!("within {} replicates {target}", self.setting.wait_s)
+    }
+
     fn check_cluster(&self, has_begun: bool) -> PlanStep {
         let mut script = Script::default();
         script
@@ -310,7 +314,7 @@ within 10 leads {old} || return
             .request(format!("unseal {target}"))
             .platform(drain.map(|drain| tell(drain.put_back())))
             .request(self.healthy(0))
-            .platform([format!("within {} replicates {target}", setting.wait_s)])
+            .platform([self.replicates(&target)])
             .platform(self.checks.through_balancer(node.planned.known_balancer_server()));
         if setting.key_threshold > 0 {
             sentences
@@ -367,7 +371,8 @@ within 10 leads {old} || return
         let mut script = Script::default();
         script.request(self.healthy(0)).platform(action.lines);
         script.request(self.restore.join(&target, self.leader())).request(self.healthy(1));
-        script.platform([format!("can_lead {target}")]).platform(self.checks.through_balancer([]));
+        script.platform([self.replicates(&target), format!("can_lead {target}")]);
+        script.platform(self.checks.through_balancer([]));
         PlanStep {
             title: format!("Add new machine {}", node.index + 1),
             text: action.text,
@@ -442,6 +447,7 @@ within 10 leads {old} || return
         lines.extend([
             format!("within {} has {target} version:{old}", self.setting.wait_s),
             format!("unseal {target}"),
+            self.replicates(&target),
         ]);
         if_then(&format!("! has {target} version:{old}"), lines)
     }
