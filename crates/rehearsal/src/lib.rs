@@ -10,7 +10,7 @@
 //! 4. [`sides`] starts one node as the cluster is and one as it will be, and [`replay`] sends the requests of
 //!    its clients to both. The result is a [`sides::Comparison`].
 //! 5. An ordinary run upgrades the copy under load, by the timeline of [`plan`]. It ends with an
-//!    inventory and the way back. [`in_a_run`] has what the run needs of the copy.
+//!    inventory and the rollback. [`in_a_run`] has what the run needs of the copy.
 //! 6. [`facts`] puts the results of these steps together.
 //! 7. [`verdict`] turns the facts into the sheet, and [`plan`] writes down the steps that ran. They touch
 //!    nothing live, and neither does [`report`], which renders both.

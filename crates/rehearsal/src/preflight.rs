@@ -87,7 +87,7 @@ pub fn opens(seal: &SealSeen, keys: usize) -> Result<usize> {
     Ok(seal.threshold)
 }
 
-/// Three nodes keep the store and two snapshots of it each. One more copy is for the way back, and one for a
+/// Three nodes keep the store and two snapshots of it each. One more copy is for the rollback, and one for a
 /// snapshot before the upgrade.
 const COPIES: u64 = 12;
 /// For logs and the files of a small store.

@@ -60,7 +60,7 @@ impl Step {
             FaultKind::StepDown if self.to.is_some() => Some((NO_QUORUM, "remove `to`, or use Raft")),
             FaultKind::ForceRestore => Some((NO_SNAPSHOTS, REMOVE)),
             FaultKind::Upgrade | FaultKind::Downgrade => {
-                Some(("there is no snapshot as the way back, with which every upgrade begins", REMOVE))
+                Some(("there is no snapshot for a rollback, with which every upgrade begins", REMOVE))
             }
             fault if fault.is_of_links() && between_peers => Some((
                 NO_QUORUM,

@@ -58,7 +58,7 @@ pub struct RestartTrial {
     pub outage_ms: f64,
 }
 
-/// One way back from a cluster whose nodes all have the new version.
+/// One rollback from a cluster whose nodes all have the new version.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct Rollback {
     pub by: RollbackMethod,

@@ -150,7 +150,7 @@ impl Survey {
         if let Some(storage) = &self.storage {
             let lacks = format!("only Raft has snapshots, and the storage of this cluster is {storage}");
             if upgrades {
-                bail!("an upgrade begins with a snapshot as its way back, but {lacks}");
+                bail!("an upgrade begins with a snapshot for its rollback, but {lacks}");
             }
             if scenario.expects(InvariantId::SnapshotEqual.name()) {
                 bail!("`snapshot-equal` cannot be judged: {lacks}; remove it from `expect`");

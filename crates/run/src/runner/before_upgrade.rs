@@ -1,4 +1,4 @@
-//! What a rehearsal notes of its cluster before the first step, for its plan and for the way back.
+//! What a rehearsal notes of its cluster before the first step, for its plan and for the rollback.
 
 use crate::fault::FaultContext;
 use crate::haproxy::RuntimeApi;

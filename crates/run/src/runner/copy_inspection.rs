@@ -18,7 +18,7 @@ pub(super) async fn with_kms_of_copy<T>(testbed: &Testbed, stop: &Stop, load: im
     load.await
 }
 
-/// Looks at the cluster of a rehearsal for the last time, walks the way back, and ends its nodes.
+/// Looks at the cluster of a rehearsal for the last time, walks the rollback, and ends its nodes.
 pub(super) async fn finish_rehearsal(run: &Run<'_>) -> Result<(), RunError> {
     let Run { testbed, journal, stop, .. } = *run;
     let cluster = testbed.cluster.as_ref();

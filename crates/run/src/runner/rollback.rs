@@ -1,6 +1,6 @@
 //! Walks the ways back from an upgrade on the upgraded nodes themselves, after the judged part of the run.
 //!
-//! What the nodes log meanwhile goes to files of its own, because a way back that fails is no defect of the
+//! What the nodes log meanwhile goes to files of its own, because a rollback that fails is no defect of the
 //! upgrade.
 
 use super::before_upgrade::{BeforeUpgrade, contents, operator};

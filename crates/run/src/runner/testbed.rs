@@ -35,7 +35,7 @@ pub struct Testbed {
     pub(super) seal: SealSetup,
     pub(super) origin: Arc<dyn Origin>,
     pub(super) account: Account,
-    /// Set in a rehearsal, for the way back.
+    /// Set in a rehearsal, for the rollback.
     pub(super) before_upgrade: Arc<OnceLock<BeforeUpgrade>>,
     pub(super) saved: Option<SavedState>,
     /// The parent folder for the files and the log of a database that the run starts.

@@ -67,7 +67,7 @@ pub struct CopiedCluster {
     access: Mutex<Credentials>,
     /// Present when nodes unseal themselves.
     seal: Option<CopySeal>,
-    /// Otherwise the copy only runs a scenario: it gets no inventories, no control restart and no way back.
+    /// Otherwise the copy only runs a scenario: it gets no inventories, no control restart and no rollback.
     is_rehearsal: bool,
     more_keys: OnceLock<MoreKeys>,
     options: Options,
@@ -379,7 +379,7 @@ impl CopiedCluster {
         true
     }
 
-    /// Whether the new version has led, so that the way back can be tried.
+    /// Whether the new version has led, so that the rollback can be tried.
     pub fn was_upgraded(&self) -> bool {
         self.record().after.is_some()
     }
@@ -425,7 +425,7 @@ async fn take(
     Ok(taken)
 }
 
-/// The gravest error on the way back that the old version did not log before the upgrade. Of equal ones, the
+/// The gravest error on the rollback that the old version did not log before the upgrade. Of equal ones, the
 /// most frequent.
 fn new_on_the_way_back(logs: &[StageLogs]) -> Option<String> {
     let of = |stages: &'static [CopyStage]| {
