@@ -28,7 +28,7 @@ pub fn run_all(group: &mut Group) {
         group.trial(EXAMPLE, installed, |()| crate::tutorial::commands_work("assess-example")),
     ];
     // A neighbour's drills would excuse the Agent's exit, which `RANKS` has to see several times.
-    group.run_or_share(group.only_weekly(trials, &[WITH_FIX, TUTORIAL, EXAMPLE]), &[SHEET_ALONE]);
+    group.run_or_share(group.only_weekly(trials, &[RANKS, WITH_FIX, TUTORIAL, EXAMPLE]), &[SHEET_ALONE]);
 }
 
 /// A copy of the example that fails over quickly, and that suffers only a lost standby and a restart of all

@@ -12,7 +12,7 @@ use vaultquake_cluster::machine::cpu;
 use vaultquake_cluster::machine::lock::{self, MachineLock};
 
 /// A cluster under a light load takes half a core, and CI has two.
-pub const AT_ONCE: usize = 3;
+pub const AT_ONCE: usize = 4;
 /// A share of the machine's processor time. It leaves room for the start of a cluster.
 const HAS_ROOM_BELOW: f64 = 0.75;
 /// The time over which that share is measured, and the least between two starts.

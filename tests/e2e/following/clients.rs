@@ -129,6 +129,10 @@ impl Clients {
         times.windows(2).map(|pair| pair[1].saturating_duration_since(pair[0])).max().unwrap()
     }
 
+    pub fn written_before(&self, before: Instant) -> usize {
+        self.history.lock().unwrap().acknowledged.iter().filter(|(_, at)| *at < before).count()
+    }
+
     /// The number of the writes that were acknowledged before then, and of those among them that are gone. A
     /// standby of OpenBao lists from its own store, so it first gets time to catch up.
     pub fn written_and_lost(&self, before: Instant) -> (usize, usize) {

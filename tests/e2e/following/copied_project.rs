@@ -51,8 +51,7 @@ pub fn state_of(cluster: &Cluster) -> String {
 
 pub fn beside_production() -> Result<(), Failed> {
     let cluster = Cluster::up("compose", "beside-production");
-    let clients = Clients::new(&cluster.read("addresses"), &cluster.secrets().token);
-    fs::write(cluster.folder.join("login.json"), clients.set_up().to_string())?;
+    let clients = cluster.clients();
     let production = state_of(&cluster);
     a_killed_copy_had_no_route_and_is_removed(&cluster, &clients)?;
     a_scenario_runs_on_a_copy(&cluster);

@@ -7,11 +7,11 @@ mod shell;
 
 use crate::compose::engine;
 use crate::group::Group;
-use crate::harness::{Ended, RUN_WITHIN, Running, place, vaultquake};
+use crate::harness::{Ended, RUN_WITHIN, Running, place, vaultquake, wait_for};
 use crate::hosts::has_namespaces;
 use crate::live::copied::{FROM, TO};
 use clients::Clients;
-use libtest_mimic::{Failed, Trial};
+use libtest_mimic::Failed;
 use reqwest::Method;
 use shell::{Block, Secrets, Shell, blocks};
 use std::fs;
@@ -21,28 +21,35 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
 use vaultquake_rehearsal_model::{Proof, RehearsalReport};
+use vaultquake_test_support::Unmet;
 
 pub fn run_all(group: &mut Group) {
-    let needs = || has_namespaces().and_then(|()| engine());
-    let beside = group.trial("a_copy_beside_production", needs, |()| copied_project::beside_production());
-    group.share_machine(vec![on_platform(group, "compose"), beside]);
+    group.share_machine(vec![
+        group.trial("a_copy_follows_the_plan_and_production_the_runbook", has_platform, |()| {
+            copy_and_restore()
+        }),
+        group.trial("a_copy_beside_production", has_platform, |()| copied_project::beside_production()),
+    ]);
 }
 
 pub fn run_on_a_calm_machine(group: &mut Group) {
-    let weekly = ["compose-auto-unseal", "systemd"];
-    let mut trials = group.only_weekly(weekly.map(|platform| on_platform(group, platform)).into(), &weekly);
+    let on_platform =
+        |platform: &'static str| group.trial(platform, has_platform, move |()| follow(platform));
+    let weekly = ["compose", "compose-auto-unseal", "systemd"];
+    let mut trials = group.only_weekly(weekly.map(on_platform).into(), &weekly);
     // The charts are not part of this project.
     if std::env::var_os("VAULTQUAKE_CHARTS").is_some() {
-        trials.push(on_platform(group, "helm"));
+        trials.push(on_platform("helm"));
     }
     group.require_one_thread();
     group.run(trials);
 }
 
-fn on_platform(group: &Group, platform: &'static str) -> Trial {
-    group.trial(platform, || has_namespaces().and_then(|()| engine()), move |()| follow(platform))
+fn has_platform() -> Result<(), Unmet> {
+    has_namespaces().and_then(|()| engine())
 }
 
+const WRITES_MIN: usize = 50;
 const TOOL_VARIABLES: [&str; 4] = ["CHART", "DOCKER_CONFIG", "KUBECONFIG", "PATH"];
 
 /// A cluster of `tests/platforms`. Dropping it removes it.
@@ -144,6 +151,22 @@ impl Cluster {
         options
     }
 
+    fn clients(&self) -> Clients {
+        let clients = Clients::new(&self.read("addresses"), &self.secrets().token);
+        fs::write(self.folder.join("login.json"), clients.set_up().to_string()).unwrap();
+        clients
+    }
+
+    /// Rehearses the upgrade with a snapshot, which must leave this cluster as it is.
+    fn rehearse_upgrade(&self, clients: &Clients, options: &[&str]) -> (PathBuf, RehearsalReport) {
+        let options = [&self.back_up(clients), ["--to", &self.servers[1]].as_slice(), options].concat();
+        let production = copied_project::state_of(self);
+        let run = self.rehearse("upgrade", &options);
+        assert_eq!(copied_project::state_of(self), production);
+        let report = serde_json::from_str(&self.read(run.join("copy.json"))).unwrap();
+        (run, report)
+    }
+
     fn ready(&self, run: &Path) -> Ended {
         let mut command = vaultquake();
         command.envs(self.variables()).env("VAULT_TOKEN", self.secrets().token);
@@ -158,20 +181,29 @@ impl Drop for Cluster {
     }
 }
 
+/// The rehearsal pastes the upgrade and both rollbacks on its copy, so this does not repeat them.
+fn copy_and_restore() -> Result<(), Failed> {
+    let cluster = Cluster::up("compose", "copy-and-restore");
+    let clients = cluster.clients();
+    let (_, report) = cluster.rehearse_upgrade(&clients, &["--to-files", "next"]);
+    let proof = report.plan.ok_or("no plan")?.proof;
+    assert!(proof.as_ref().and_then(Proof::complete_trial).is_some(), "{}\n{proof:?}", report.copy.headline);
+
+    clients.start_writing();
+    let snapshot_at = wait_for("enough writes", RUN_WITHIN, || {
+        Some(Instant::now()).filter(|now| clients.written_before(*now) > WRITES_MIN)
+    });
+    restore(&cluster, &clients);
+    assert_nothing_lost(&clients, snapshot_at);
+    Ok(())
+}
+
 fn follow(platform: &str) -> Result<(), Failed> {
     let cluster = Cluster::up(platform, platform);
-    let secrets = cluster.secrets();
-    let clients = Clients::new(&cluster.read("addresses"), &secrets.token);
-    fs::write(cluster.folder.join("login.json"), clients.set_up().to_string())?;
-    let mut options = cluster.back_up(&clients);
-    options.extend(["--to", &cluster.servers[1]]);
-    if platform == "helm" {
-        options.extend(["--disposable-context", "vaultquake-test"]);
-    }
-    let production = copied_project::state_of(&cluster);
-    let run = cluster.rehearse("upgrade", &options);
-    assert_eq!(copied_project::state_of(&cluster), production);
-    let sheet: RehearsalReport = serde_json::from_str(&cluster.read(run.join("copy.json")))?;
+    let clients = cluster.clients();
+    let options: &[&str] =
+        if platform == "helm" { &["--disposable-context", "vaultquake-test"] } else { &[] };
+    let (run, sheet) = cluster.rehearse_upgrade(&clients, options);
     let plan = sheet.plan.ok_or("no plan")?;
     let was_copied = plan.proof.as_ref().and_then(Proof::complete_trial).is_some();
     assert_eq!(was_copied, platform != "systemd", "{}\n{:?}", sheet.copy.headline, plan.proof);
@@ -207,7 +239,7 @@ fn follow(platform: &str) -> Result<(), Failed> {
 
     restore(&cluster, &clients);
     assert_nothing_lost(&clients, snapshot_at);
-    // The copy has measured its own outage. Only an estimate is compared, on an idle machine.
+    // The copy has measured its own outage. Only an estimate is compared.
     let is_as_stated = outage.abs_diff(stated) <= (stated / 4).max(Duration::from_secs(3));
     assert!(was_copied || is_as_stated, "{outage:?}, not {stated:?}");
     Ok(())
@@ -216,7 +248,7 @@ fn follow(platform: &str) -> Result<(), Failed> {
 fn assert_nothing_lost(clients: &Clients, before: Instant) {
     let (written, lost) = clients.written_and_lost(before);
     eprintln!("of {written} acknowledged writes, {lost} are lost");
-    assert!(written > 50 && lost == 0, "of {written} acknowledged writes, {lost} are lost");
+    assert!(written > WRITES_MIN && lost == 0, "of {written} acknowledged writes, {lost} are lost");
 }
 
 fn is_of_leader(block: &Block) -> bool {

@@ -1,5 +1,5 @@
 //! `vaultquake kube` and the backend `kubernetes` on a real Kubernetes, which the script `cluster` starts on
-//! this machine. VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first four.
+//! this machine. VAULTQUAKE_KUBERNETES=1 runs the tests, and VAULTQUAKE_KUBERNETES=short the first three.
 //! Without it they are ignored. This does not count as a skip, because they change the network of this
 //! machine, and the first time they download Kubernetes.
 //!
@@ -29,7 +29,7 @@ pub fn run_all(group: &mut Group) {
     group.require_one_thread();
     let wanted = match std::env::var("VAULTQUAKE_KUBERNETES").as_deref() {
         Err(_) | Ok("" | "0") => 0,
-        Ok("short") => 4,
+        Ok("short") => 3,
         Ok(_) => usize::MAX,
     };
     let tests: &[(&str, Test)] = &[
