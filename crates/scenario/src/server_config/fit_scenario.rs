@@ -101,8 +101,8 @@ pub fn fit_config_to_copy(scenario: &mut Scenario) -> Result<()> {
         config.note(Replaced, named, "the copy has the seal of the snapshot, as --seal describes it");
         blueprint.seal.kind = SealKind::Shamir;
     }
+    remove(config, "listener", "tls_disable");
     if !std::mem::replace(&mut blueprint.tls.enabled, true) {
-        remove(config, "listener", "tls_disable");
         config.note(Replaced, "listener.tls_disable", "a copy has TLS, so that certificates can log in");
     }
     let level = kept(&config.options, |option| option.is("log_level")).text().unwrap_or_default();

@@ -140,6 +140,11 @@ fn a_copy_keeps_its_own_seal_and_needs_raft() {
         printed.contains("replaced: listener.tls_disable") && !printed.contains("stands in"),
         "{printed}"
     );
+    // The files of --to-files are fitted to a copy that has TLS already.
+    let mut next = copy.clone();
+    next.deployment.config = fast(&[RAFT, LISTENER]).0.deployment.config;
+    fit_config_to_copy(&mut next).unwrap();
+    assert!(!next.deployment.config.unwrap().stanza("listener").iter().any(|it| it.is("tls_disable")));
     assert!(fit_config_to_copy(&mut fast(&[LISTENER, "storage \"file\" { }"]).0).is_err());
     let plain = load_scenario(&path_of("failover/leader-kill.yaml")).unwrap();
     let mut same = plain.clone();
