@@ -29,7 +29,10 @@ pub fn run_all(group: &mut Group) {
     let mut trials = Vec::from(tests.map(|(name, test)| group.trial(name, default_server, move |_| test())));
     trials
         .push(group.trial("vault_breaks_the_other_laws", vault, |vault| vault_breaks_the_other_laws(&vault)));
-    group.run(group.only_weekly(trials, &["real_bugs_break_the_laws", "vault_breaks_the_other_laws"]));
+    group.run(group.only_weekly(
+        trials,
+        &["logins_by_certificate_are_judged", "real_bugs_break_the_laws", "vault_breaks_the_other_laws"],
+    ));
 }
 
 /// Returns the result folder and `exploration.json`.

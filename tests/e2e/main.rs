@@ -48,8 +48,9 @@ type RunAll = fn(&mut Group);
 type Groups = &'static [(&'static str, RunAll)];
 
 /// They pass while something of the lowest priority fills the machine. Tests that share the machine start in
-/// this order too, so the heavy ones of `live` and `vault` are apart, and short ones last.
+/// this order too, so the longest come first, and the heavy ones of `live` and `vault` are apart.
 const BESIDE_A_BUILD: Groups = &[
+    ("following", following::run_all),
     ("tools", tools::run_all),
     ("prometheus", prometheus::run_all),
     ("server_install", server_install::run_all),
@@ -59,7 +60,6 @@ const BESIDE_A_BUILD: Groups = &[
     ("scenarios", scenarios::run_all),
     ("field", field::run_all),
     ("live", live::run_all),
-    ("following", following::run_all),
     ("differences", differences::run_all),
     ("hosts", hosts::run_all),
     ("twin", twin::run_all),

@@ -36,7 +36,7 @@ pub fn run_on_a_calm_machine(group: &mut Group) {
         ),
     ];
     group.require_one_thread();
-    group.run(trials);
+    group.run(group.only_weekly(trials, &["long_lived_tokens_show_what_short_ones_hide"]));
 }
 
 fn planted_bugs() -> Result<(), Failed> {
