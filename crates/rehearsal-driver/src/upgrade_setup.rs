@@ -22,8 +22,8 @@ use vaultquake_intake::Deployment;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    AbortWhen, InvariantId, NodeHost, ObjectiveId, Rate, RatePlan, Rollout, Scenario, SealKind, ServerConfig,
-    Span, SuiteBackend, Verdict, Workload, bail, enterprise_edition,
+    AbortWhen, InvariantId, KnownFinding, NodeHost, ObjectiveId, Rate, RatePlan, Rollout, Scenario, SealKind,
+    Server, ServerConfig, Span, SuiteBackend, Verdict, ViolationCode, Workload, bail, enterprise_edition,
 };
 use vaultquake_platform::helm::Releases;
 use vaultquake_platform::trial;
@@ -76,6 +76,7 @@ impl Upgrade<'_> {
     ) -> Result<Exit, CommandError> {
         let mut prepared = self.prepare(&mut run, &mut rehearsal)?;
         let next = prepared.next.take();
+        run.known_findings.extend(accepted_slowdown(&rehearsal, &run.last_server().server));
         let mut cluster = prepared.planned.cluster.clone();
         let Some(proof) = self.try_platform(prepared, (&run, &mut cluster), &mut rehearsal, interrupts)?
         else {
@@ -398,6 +399,20 @@ fn not_run(reason: &Error) -> String {
 
 fn is_accepted(rehearsal: &Rehearsal, (name, _): &Obstacle) -> bool {
     rehearsal.accepted.iter().any(|entry| entry.what.names_obstacle(name))
+}
+
+/// The run has its own check of the new version's cost, which the same entry must accept.
+fn accepted_slowdown(rehearsal: &Rehearsal, new: &Server) -> Option<KnownFinding> {
+    let entry = rehearsal.accepted.iter().find(|entry| entry.what.names_obstacle("slowdown"))?;
+    Some(KnownFinding {
+        id: "accepted-slowdown".into(),
+        server: new.product.clone(),
+        versions: vec![new.version.clone()],
+        invariant: InvariantId::NoSlowdown.name().into(),
+        code: Some(ViolationCode::SlowerVersion.name().into()),
+        accepted_for: Some(entry.reason.clone()),
+        ..KnownFinding::default()
+    })
 }
 
 /// How many key shares unseal a node. 0 if it unseals itself.

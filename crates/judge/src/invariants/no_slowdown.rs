@@ -25,7 +25,7 @@ pub fn check(facts: &Facts) -> Checked {
     };
     let note = cost.in_words();
     let mut violations = Vec::new();
-    if cost.is_slower() && !is_judged_by_rehearse(facts) {
+    if cost.is_slower() {
         violations.push(violation(
             Code::SlowerVersion,
             format!("the new version is slower: {note}"),
@@ -37,15 +37,8 @@ pub fn check(facts: &Facts) -> Checked {
     Checked { checked: cost.compared(), coverage, note, violations }
 }
 
-/// `rehearse` reports a slowdown itself, as a difference that can be accepted.
-fn is_judged_by_rehearse(facts: &Facts) -> bool {
-    facts.run.info.scenario.deployment.rehearsal.is_some()
-}
-
 pub fn complete(facts: &Facts, row: &mut InvariantRow) {
-    let metrics = row.metrics.get_or_insert_default();
-    metrics.version_cost = cost(facts);
-    metrics.does_not_apply = row.verdict == Verdict::Inconclusive && is_judged_by_rehearse(facts);
+    row.metrics.get_or_insert_default().version_cost = cost(facts);
 }
 
 fn cost(facts: &Facts) -> Option<VersionCost> {
