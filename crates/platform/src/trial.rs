@@ -263,12 +263,16 @@ impl Trial<'_, '_> {
             format!("{FIND_SERVER}\nfirst=$({ticks}) && sleep {seconds} && echo $(($({ticks}) - first))");
         let began = Instant::now();
         let cpu = cpu::machine().ok();
+        let own_before = cpu::own().ok();
         let all = format!("(for node in $(nodes); do as_server \"$node\" <<<'{script}' & done; wait)");
         let ticks: Option<f64> = self.ask(&all)?.lines().map(|line| line.parse::<f64>().ok()).sum();
         let (count, read_ms) = self.clients.count_and_read_ms(began);
         let requests = count as f64 * MEASURED_FOR.div_duration_f64(began.elapsed());
         let cpu_ms = ticks.filter(|ticks| *ticks > 0.0 && count > 0).map(|ticks| ticks * TICK_MS / requests);
-        Ok((RequestCost { cpu_ms, read_ms }, was_busy(cpu, 0.25)))
+        let own_s = own_before.zip(cpu::own().ok()).map(|(before, after)| after - before);
+        let own_cpu_ms =
+            own_s.filter(|own_s| *own_s > 0.0 && count > 0).map(|own_s| own_s * 1e3 / count as f64);
+        Ok((RequestCost { cpu_ms, read_ms, own_cpu_ms }, was_busy(cpu, 0.25)))
     }
 
     /// Any node may lead after the upgrade. Raft chooses the successor, so not every node may get a turn.

@@ -22,8 +22,9 @@ use vaultquake_intake::Deployment;
 use vaultquake_model::error::{Context, Error, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{
-    AbortWhen, InvariantId, KnownFinding, NodeHost, ObjectiveId, Rate, RatePlan, Rollout, Scenario, SealKind,
-    Server, ServerConfig, Span, SuiteBackend, Verdict, ViolationCode, Workload, bail, enterprise_edition,
+    AbortWhen, Acceptance, InvariantId, KnownFinding, NodeHost, ObjectiveId, Rate, RatePlan, Rollout,
+    Scenario, SealKind, Server, ServerConfig, Span, SuiteBackend, Verdict, VersionCost, ViolationCode,
+    Workload, bail, enterprise_edition,
 };
 use vaultquake_platform::helm::Releases;
 use vaultquake_platform::trial;
@@ -76,7 +77,7 @@ impl Upgrade<'_> {
     ) -> Result<Exit, CommandError> {
         let mut prepared = self.prepare(&mut run, &mut rehearsal)?;
         let next = prepared.next.take();
-        run.known_findings.extend(accepted_slowdown(&rehearsal, &run.last_server().server));
+        run.known_findings.extend(accepted_slowdown(&rehearsal.accepted, &run.last_server().server));
         let mut cluster = prepared.planned.cluster.clone();
         let Some(proof) = self.try_platform(prepared, (&run, &mut cluster), &mut rehearsal, interrupts)?
         else {
@@ -402,8 +403,8 @@ fn is_accepted(rehearsal: &Rehearsal, (name, _): &Obstacle) -> bool {
 }
 
 /// The run has its own check of the new version's cost, which the same entry must accept.
-fn accepted_slowdown(rehearsal: &Rehearsal, new: &Server) -> Option<KnownFinding> {
-    let entry = rehearsal.accepted.iter().find(|entry| entry.what.names_obstacle("slowdown"))?;
+fn accepted_slowdown(accepted: &[Acceptance], new: &Server) -> Option<KnownFinding> {
+    let entry = accepted.iter().find(|entry| entry.what.names_obstacle(VersionCost::SLOWDOWN))?;
     Some(KnownFinding {
         id: "accepted-slowdown".into(),
         server: new.product.clone(),
@@ -510,4 +511,23 @@ pub(super) fn planned(
 fn patience(bytes: u64) -> Span {
     let mib = bytes >> 20;
     Span::from_secs((3 * 60 + mib).min(30 * 60))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use vaultquake_model::Accepted;
+
+    #[test]
+    fn only_an_entry_that_names_the_slowdown_accepts_it_and_only_for_the_new_version() {
+        let new = Server { product: "vault".into(), version: "2.0.1".into() };
+        let accepted_by = |name: &str| {
+            let what = Accepted::Difference { name: name.into() };
+            accepted_slowdown(&[Acceptance { what, reason: "the nodes have room".into() }], &new)
+        };
+        let finding = accepted_by("slowdown").unwrap();
+        assert_eq!((&*finding.invariant, finding.code.as_deref()), ("no-slowdown", Some("slower-version")));
+        assert_eq!(finding.versions, ["2.0.1"]);
+        assert_eq!([accepted_by("*"), accepted_by("downgrade")], [None, None]);
+    }
 }

@@ -61,15 +61,18 @@ fn cost(facts: &Facts) -> Option<VersionCost> {
 struct Second {
     /// The CPU time of the servers for each second of the clock.
     servers: f64,
+    /// The same for Vaultquake.
+    harness: f64,
     others_s: f64,
 }
 
 fn seconds<'f>(facts: &'f Facts, period: &'f QuietPeriod) -> impl Iterator<Item = Second> + 'f {
     facts.events().filter_map(|(t_ms, event)| match *event {
-        Event::Cpu { window_ms, servers, siblings, other, steal, .. }
+        Event::Cpu { window_ms, servers, harness, siblings, other, steal }
             if t_ms - window_ms >= period.start_ms && t_ms <= period.end_ms =>
         {
-            Some(Second { servers: servers / window_ms * 1e3, others_s: siblings + other + steal })
+            let [servers, harness] = [servers, harness].map(|seconds| seconds / window_ms * 1e3);
+            Some(Second { servers, harness, others_s: siblings + other + steal })
         }
         _ => None,
     })
@@ -79,10 +82,14 @@ fn seconds<'f>(facts: &'f Facts, period: &'f QuietPeriod) -> impl Iterator<Item 
 fn request_cost(facts: &Facts, period: &QuietPeriod) -> RequestCost {
     let requests = || facts.of_loads(|_| true).sent_within(period.start_ms, period.end_ms);
     let per_ms = requests().count() as f64 / (period.end_ms - period.start_ms);
-    let cpu = median(seconds(facts, period).map(|second| second.servers).collect(), SECONDS_MIN);
+    let per_request_ms = |used: fn(Second) -> f64| {
+        let cpu = median(seconds(facts, period).map(used).collect(), SECONDS_MIN);
+        cpu.filter(|cpu| *cpu > 0.0 && per_ms > 0.0).map(|cpu| cpu / per_ms)
+    };
     let reads = requests().filter(|request| request.is_served && request.op.reads_a_secret());
     RequestCost {
-        cpu_ms: cpu.filter(|cpu| *cpu > 0.0 && per_ms > 0.0).map(|cpu| cpu / per_ms),
+        cpu_ms: per_request_ms(|second| second.servers),
+        own_cpu_ms: per_request_ms(|second| second.harness),
         read_ms: median(reads.map(|read| read.done_ms() - read.sent_ms()).collect(), READS_MIN),
     }
 }
@@ -100,6 +107,10 @@ mod tests {
 
     /// The servers need 0.1 s of CPU time a second and 2 ms for a read before the upgrade.
     fn row_after(servers: f64, read_ms: f64, other: f64) -> (Verdict, bool) {
+        row_on_slower_machine(1.0, servers, read_ms, other)
+    }
+
+    fn row_on_slower_machine(factor: f64, servers: f64, read_ms: f64, other: f64) -> (Verdict, bool) {
         let mut run = RunBuilder::new()
             .load("kv2.read", "leader", 20.0)
             .phases(2e3, 12e3, 20e3, 40e3)
@@ -111,9 +122,10 @@ mod tests {
             .build();
         for entry in &mut run.journal {
             if matches!(entry.event, Event::Cpu { .. }) {
-                let servers = if entry.t_ms <= 12e3 { 0.1 } else { servers };
+                let (servers, harness) =
+                    if entry.t_ms <= 12e3 { (0.1, 0.08) } else { (servers, 0.08 * factor) };
                 entry.event =
-                    Event::Cpu { window_ms: 1e3, servers, harness: 0.0, siblings: 0.0, other, steal: 0.0 };
+                    Event::Cpu { window_ms: 1e3, servers, harness, siblings: 0.0, other, steal: 0.0 };
             }
         }
         run.info.machine.cores = 2;
@@ -129,5 +141,12 @@ mod tests {
         assert_eq!(row_after(0.1, 30.0, 0.0), (Verdict::Fail, true));
         assert_eq!(row_after(0.1, 30.0, 1.5), (Verdict::Inconclusive, true));
         assert_eq!(row_after(0.1, 3.0, 1.5), (Verdict::Pass, false));
+    }
+
+    #[test]
+    fn a_machine_that_became_slower_is_not_blamed_on_the_new_version() {
+        assert_eq!(row_on_slower_machine(2.7, 0.25, 30.0, 0.0), (Verdict::Inconclusive, true));
+        assert_eq!(row_on_slower_machine(2.7, 0.6, 30.0, 0.0), (Verdict::Fail, true));
+        assert_eq!(row_on_slower_machine(1.7, 0.23, 3.0, 0.0), (Verdict::Fail, true));
     }
 }

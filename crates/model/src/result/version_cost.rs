@@ -15,6 +15,10 @@ pub struct RequestCost {
     pub cpu_ms: Option<f64>,
     /// The median latency of reads.
     pub read_ms: Option<f64>,
+    /// Vaultquake's own CPU time for each request. Its work does not change, so this shows the speed of the
+    /// machine.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub own_cpu_ms: Option<f64>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -26,6 +30,9 @@ pub struct VersionCost {
 }
 
 impl VersionCost {
+    /// The name under which a rehearsal reports a slower version, and an accept file accepts it.
+    pub const SLOWDOWN: &str = "slowdown";
+
     fn cpu_ms(&self) -> Option<(f64, f64)> {
         self.old.cpu_ms.zip(self.new.cpu_ms)
     }
@@ -44,14 +51,26 @@ impl VersionCost {
             .is_some_and(|(old, new)| new >= LATENCY_FACTOR * old && new - old >= LATENCY_RISE_MIN_MS)
     }
 
-    pub fn is_slower(&self) -> bool {
-        let needs_more_cpu = self.cpu_ms().is_some_and(|(old, new)| new >= CPU_FACTOR * old);
-        needs_more_cpu || self.responds_later() && !self.was_machine_busy
+    /// By how much the machine has become slower, if that is clear. A virtual machine can lose more than half
+    /// of its speed to its neighbours without showing any steal time.
+    fn machine_slowdown(&self) -> Option<f64> {
+        Some(self.new.own_cpu_ms? / self.old.own_cpu_ms?).filter(|factor| *factor >= CPU_FACTOR)
     }
 
-    /// Also if a busy machine may be the cause.
+    fn needs_more_cpu(&self, machine_slowdown: f64) -> bool {
+        self.cpu_ms().is_some_and(|(old, new)| new >= CPU_FACTOR * machine_slowdown * old)
+    }
+
+    pub fn is_slower(&self) -> bool {
+        match self.machine_slowdown() {
+            Some(factor) => self.needs_more_cpu(factor),
+            None => self.needs_more_cpu(1.0) || self.responds_later() && !self.was_machine_busy,
+        }
+    }
+
+    /// Also if the machine may be the cause.
     pub fn may_be_slower(&self) -> bool {
-        self.is_slower() || self.responds_later()
+        self.needs_more_cpu(1.0) || self.responds_later()
     }
 
     /// Without a full stop, such as `CPU time for each request went from 2.1 ms to 2.2 ms, and …`.
@@ -60,7 +79,11 @@ impl VersionCost {
             Some((old, new)) => format!("{what} went from {old:.1} ms to {new:.1} ms"),
             None => format!("{what} was not measured"),
         };
-        let busy = if self.was_machine_busy && self.read_ms().is_some() { " on a busy machine" } else { "" };
+        let busy = match self.machine_slowdown() {
+            Some(factor) => format!(", while this machine became {factor:.1} times slower"),
+            None if self.was_machine_busy && self.read_ms().is_some() => " on a busy machine".into(),
+            None => String::new(),
+        };
         format!(
             "{}, and {}{busy}",
             change("CPU time for each request", self.cpu_ms()),
@@ -76,8 +99,8 @@ mod tests {
     #[test]
     fn only_a_clear_rise_is_a_slowdown() {
         let is_slower = |cpu_ms, read_ms, was_machine_busy| {
-            let old = RequestCost { cpu_ms: Some(2.0), read_ms: Some(3.0) };
-            VersionCost { old, new: RequestCost { cpu_ms, read_ms }, was_machine_busy }.is_slower()
+            let old = RequestCost { cpu_ms: Some(2.0), read_ms: Some(3.0), own_cpu_ms: None };
+            VersionCost { old, new: RequestCost { cpu_ms, read_ms, ..old }, was_machine_busy }.is_slower()
         };
         assert!(!is_slower(Some(3.5), Some(22.0), false) && !is_slower(None, None, false));
         assert!(is_slower(Some(4.0), Some(3.0), true), "a busy machine adds no CPU time");

@@ -48,7 +48,9 @@ pub(super) fn judge(
     if let Some(cost) = plan.cost.filter(VersionCost::is_slower) {
         let what = format!("The new version is slower under the same load: {}.", cost.in_words());
         let advice = "See that your nodes have that much to spare, and then accept this.".to_owned();
-        found.obstacles.push(("slowdown".into(), CopyFinding { verdict: Verdict::Fail, what, advice }));
+        found
+            .obstacles
+            .push((VersionCost::SLOWDOWN.into(), CopyFinding { verdict: Verdict::Fail, what, advice }));
     }
     report.plan = Some(plan);
 }
