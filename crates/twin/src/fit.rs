@@ -8,7 +8,7 @@ use std::path::Path;
 use vaultquake_driver::cluster_description::ClusterDescription;
 use vaultquake_intake::Rules;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_model::{Placement, Provenance, Scenario, SealKind, Server, SuiteBackend, bail};
+use vaultquake_model::{Placement, Provenance, Scenario, SealKind, Server, SuiteBackend, TwinSettings, bail};
 use vaultquake_run::runner::refusal_on;
 use vaultquake_scenario::{
     ClusterData, ClusterSpec, RuleSet, fit_config_to_copy, load_scenario_given, shipped_name,
@@ -138,7 +138,7 @@ impl Twin {
         let ClusterSpec { server, twin, voters, timing, promises, promised_failover, .. } = self.spec;
         let spec = ClusterSpec {
             server,
-            twin,
+            twin: Some(TwinSettings { is_relayed: true, ..twin.unwrap_or_default() }),
             voters,
             timing,
             promises,

@@ -77,6 +77,22 @@ impl std::fmt::Display for Overload {
 }
 
 impl Facts<'_> {
+    /// Why the latency and the throughput of this run do not describe the cluster alone.
+    pub(crate) fn disturbance(&self) -> Option<String> {
+        let info = &self.run.info;
+        if info.side_by_side > 1 {
+            let at_once = info.side_by_side;
+            Some(format!("up to {at_once} runs shared the machine; run it without --jobs to judge it"))
+        } else if info.scenario.deployment.twin.as_ref().is_some_and(|twin| twin.is_relayed) {
+            Some(
+                "the container engine delayed every request to the copy; judge it without --backend docker"
+                    .into(),
+            )
+        } else {
+            None
+        }
+    }
+
     /// The overload that may be why the run missed a promise: one for most of the time since the first fault,
     /// or during the outages, or before a fault that could not be applied.
     pub(crate) fn overload(&self) -> Option<Overload> {

@@ -197,13 +197,12 @@ pub fn exercises(scenario: &Scenario, backend: &str, id: &str) -> bool {
     is_exercised(scenario, BackendKind::from_name(backend), id)
 }
 
-/// Metrics that need the whole machine get no verdict if other runs shared it.
+/// Latency and throughput get no verdict if they measure more than the cluster.
 fn unless_disturbed(facts: &Facts, promise: &Promise, judged: Judged) -> Judged {
-    let at_once = facts.run.info.side_by_side;
-    if at_once <= 1 || !needs_the_whole_machine(&promise.id) {
-        return judged;
+    match facts.disturbance() {
+        Some(reason) if needs_the_whole_machine(&promise.id) => judged.doubted(reason),
+        _ => judged,
     }
-    judged.doubted(format!("up to {at_once} runs shared the machine; run it without --jobs to judge it"))
 }
 
 /// How long it took until redundancy was full again. Fails if this took longer than the scenario allows.

@@ -22,7 +22,7 @@ pub type LatencySamples = BTreeMap<String, Vec<LatencySample>>;
 
 pub(super) fn latency_samples(facts: &Facts) -> LatencySamples {
     let Some(steady) = facts.phase(Phase::Steady) else { return LatencySamples::new() };
-    if !facts.faults.is_empty() || facts.run.info.side_by_side > 1 {
+    if !facts.faults.is_empty() || facts.disturbance().is_some() {
         return LatencySamples::new();
     }
     let mut limits_ms = BTreeMap::from([(ObjectiveId::ReadP50.name(), f64::INFINITY)]);

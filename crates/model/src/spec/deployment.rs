@@ -115,6 +115,9 @@ pub struct TwinSettings {
     pub has_balancer: bool,
     /// Whether the files are rewritten, because a program reported an error with them as they are.
     pub has_failed_file: bool,
+    /// Whether every request passes through the container engine, as on a copy of a Compose project.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_relayed: bool,
     /// Those that are known before the run, which writes them to its journal.
     #[serde(skip_serializing_if = "crate::is_unstored")]
     pub differences: Vec<FileDifference>,

@@ -113,6 +113,16 @@ fn latency_and_throughput_are_not_judged_on_a_shared_machine() {
 }
 
 #[test]
+fn a_relay_is_not_blamed_on_the_server() {
+    let mut run = reads(100.0, 30.0, |_| Response::ok(190.0)).build();
+    assert_eq!(row(&run, "read.p99").verdict, Fail);
+    run.info.scenario.deployment.twin.get_or_insert_default().is_relayed = true;
+    let row = row(&run, "read.p99");
+    assert!(row.verdict == Inconclusive && row.note.contains("container engine"), "{row:?}");
+    assert!(crate::verdict::latency_samples_in_memory(&run).is_empty());
+}
+
+#[test]
 fn the_row_is_the_worst_route() {
     let run = reads(100.0, 30.0, |_| Response::ok(1.0)).load("kv2.read", "standby", 50.0);
     let row = row(&run.traffic(1, 0.0, 30e3, |_| Response::ok(7.0)).build(), "read.p99");
