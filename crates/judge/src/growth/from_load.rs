@@ -128,12 +128,20 @@ pub fn lease_slope(info: &RunInfo, samples: &Samples, shape: &Shape) -> f64 {
         quantile(within.filter_map(|sample| sample.value(Gauge::Leases)), 0.5)
     });
     match after - before {
-        rise if rise.is_nan() => {
-            info.scenario.load.iter().filter(|load| leaves(load) == Leaves::Lease).map(per_ms).sum()
-        }
+        rise if rise.is_nan() => leases_per_ms(info),
         rise if rise > after * LEASES_RISE_MIN => rise / half_ms,
         _ => 0.0,
     }
+}
+
+fn leases_per_ms(info: &RunInfo) -> f64 {
+    info.scenario.load.iter().filter(|load| leaves(load) == Leaves::Lease).map(per_ms).sum()
+}
+
+/// Whether the load creates enough leases to explain the rise, and the server did not report their TTLs.
+pub fn may_be_uncounted_logins(info: &RunInfo, samples: &Samples, shape: &Shape) -> bool {
+    samples.all.iter().all(|sample| sample.usage.new_leases.is_empty())
+        && leases_per_ms(info) >= shape.slope / 2.0
 }
 
 /// Leases of one class of TTL of which none may have expired yet.

@@ -190,6 +190,16 @@ fn leases_leak_if_they_outlive_their_ttl_or_reach_the_limit_first() {
 }
 
 #[test]
+fn leases_of_our_own_logins_are_no_leak_if_the_server_hides_their_ttl() {
+    let trend = |load| {
+        let run = run(load, 20, |t_s, usage| add(usage, "n1", Gauge::Leases, 5.0 * t_s));
+        series(&row(&run), Gauge::Leases).trend
+    };
+    assert_eq!(trend(reads().load("approle.login", "any", 5.0)), Trend::Undecided);
+    assert_eq!(trend(reads()), Trend::Leak);
+}
+
+#[test]
 fn restarts_neither_hide_a_leak_nor_make_one() {
     let restarted = |every_s: f64, curve: fn(f64) -> f64| {
         let run = run(reads(), 60, |t_s, usage| {

@@ -93,6 +93,13 @@ impl Judge<'_> {
             );
             return judged(Trend::TooShort, note, None);
         }
+        if gauge == Gauge::Leases && from_load::may_be_uncounted_logins(self.info, self.samples, &shape) {
+            let note = format!(
+                "{grows}, which the test's own load can explain; set `prometheus_retention_time` in the \
+                 server's `telemetry` stanza, so that its metrics show when the leases expire"
+            );
+            return judged(Trend::Undecided, note, None);
+        }
         let young =
             if gauge == Gauge::Leases { from_load::young_leases(self.samples, &shape) } else { Vec::new() };
         if let Some(longest) = young.last() {
