@@ -10,6 +10,8 @@ use crate::runner::{host_setup, other_cluster, storage_setup};
 use crate::site::{HostedNodes, Services};
 use crate::snapshot_copy::SnapshotCopy;
 use async_trait::async_trait;
+use std::fs::File;
+use std::io::Read;
 use std::net::{Ipv4Addr, SocketAddr};
 use std::path::Path;
 use std::sync::Arc;
@@ -95,6 +97,7 @@ pub(super) async fn prepare_nodes(
     let collector = open_collector(collector, Ipv4Addr::LOCALHOST)?;
 
     if has_hosts {
+        [binary].into_iter().chain(upgrade_to).try_for_each(refuse_script)?;
         if let Some(kms) = &kms
             && let Some(kind) = scenario.deployment.hosts.seal_token()
         {
@@ -109,6 +112,19 @@ pub(super) async fn prepare_nodes(
         processes.hosts = Some(Arc::new(placed.map_err(setup_failed)?));
     }
     Ok(PreparedProcesses { cluster: Arc::new(cluster), processes, seal, collector })
+}
+
+/// A host has only the server's binary and its libraries, so a script finds neither its shell nor the server.
+fn refuse_script(binary: &Path) -> Result<(), RunError> {
+    let mut start = [0; 2];
+    File::open(binary).and_then(|mut file| file.read_exact(&mut start)).map_err(setup_failed)?;
+    if &start == b"#!" {
+        return Err(setup_failed(format!(
+            "{} is a script, which cannot run on the isolated hosts; name the server's binary itself",
+            binary.display()
+        )));
+    }
+    Ok(())
 }
 
 impl Processes {
