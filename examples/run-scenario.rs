@@ -1,49 +1,18 @@
-//! Kills the leader of a real cluster, and prints the verdict: `cargo run --example run-scenario`.
+//! Runs a scenario on a real cluster, and opens its folder again: `cargo run --example run-scenario`.
 
-use std::{error::Error, path::Path, sync::Arc, time::Instant};
-use vaultquake::model::{Server, Verdict};
-use vaultquake::runner::{BackendChoice, ParallelRuns, RunRequest, Stop};
-use vaultquake::{analyse, bootstrap::Quiet, record, report, runner, scenario, server};
+use std::error::Error;
+use vaultquake::model::Verdict;
+use vaultquake::{Report, Run};
 
-const SCENARIO: &str = "
-name: my-leader-kill
-summary: No acknowledged write is lost when the leader dies.
-blueprint: alphapulse
-server: { performance_multiplier: 2 }
-load: [{ workload: kv2.write, route: leader, rate: 40/s }]
-warm_up: 1s
-steady: 3s
-timeline: [{ at: 0s, kill: leader, heal_after: 8s }]
-recovery: { within: 60s, hold: 2s }
-expect: [no-lost-writes, single-leader]";
-
-pub fn main() -> Result<(), Box<dyn Error>> {
-    let scenario = scenario::scenario_from_text(Path::new("example.yaml"), SCENARIO)?;
-    let options = server::ProvisionOptions::from_env()?;
-    let bao = server::provision(&"openbao@2.7.2".parse()?, &options, &mut |step| println!("{step}"))?;
+#[tokio::main(flavor = "current_thread")]
+pub async fn main() -> Result<(), Box<dyn Error>> {
     let out = tempfile::tempdir()?;
-    let now = jiff::Timestamp::now();
-    let seed = 1;
-    let folder = record::RunFolder::create(out.path(), now, &scenario.name, seed)?;
-    let request = RunRequest {
-        overrides: scenario::overrides(&scenario),
-        scenario,
-        seed,
-        backend: BackendChoice::Process { binary: bao.path, upgrade_to: None },
-        server: Server { product: bao.product.name().into(), version: bao.version },
-        upgraded_to: None,
-        out: out.path().into(),
-        command: "cargo run --example run-scenario".into(),
-        known_findings: Vec::new(),
-        saved_states: None,
-        siblings: ParallelRuns::none(),
-        postgres: None,
-        prometheus: None,
-    };
-    let run = runner::run(request, folder.clone(), now, Instant::now(), Arc::new(Quiet), Stop::default());
-    tokio::runtime::Runtime::new()?.block_on(run)?;
+    let report =
+        Run::new("leader-kill-fast").server("openbao@2.7.2").seed(1).out(out.path()).execute().await?;
+    assert_eq!(report.verdict(), Verdict::Pass, "{report}");
 
-    let result = analyse::judge(&record::read_run(&folder)?);
-    println!("{}", report::terminal(&result, false));
-    if result.verdict == Verdict::Pass { Ok(()) } else { Err(result.reasons.join("; ").into()) }
+    let saved = Report::open(report.folder())?;
+    std::fs::write(out.path().join("for-ci.xml"), saved.junit())?;
+    println!("{saved}");
+    Ok(())
 }

@@ -7,18 +7,12 @@
 
 use std::error::Error;
 use std::process::ExitCode;
-use std::sync::Arc;
 use testcontainers::bollard::models::{HostConfig, PortBinding};
 use testcontainers::core::{IntoContainerPort, WaitFor};
 use testcontainers::runners::AsyncRunner;
 use testcontainers::{ContainerAsync, GenericImage, ImageExt};
-use vaultquake::bootstrap::Quiet;
-use vaultquake::cluster::attach::product_of;
-use vaultquake::conformance::{self, Divergences, Limits, Subject, SubjectChoice};
-use vaultquake::model::{ConformanceResult, Server, ServerConformance, Standing, Verdict};
-use vaultquake::record::RunFolder;
-use vaultquake::vault::{Client, Endpoint};
-use vaultquake::{report, scenario};
+use vaultquake::model::{CaseStatus, Verdict};
+use vaultquake::{Conformance, report};
 
 const PORT: u16 = 8200;
 
@@ -43,25 +37,17 @@ const PRODUCTION_ONLY: [&str; 10] = [
 #[tokio::main]
 async fn main() -> Result<ExitCode, Box<dyn Error>> {
     let image = std::env::args().nth(1).ok_or("usage: testcontainers-conform NAME:TAG")?;
-    let started_at = jiff::Timestamp::now();
     let token = format!("{:032x}", rand::random::<u128>());
     // Dropping the container removes it, also after an error.
     let container = start_dev_server(&image, &token).await?;
     let address = format!("http://127.0.0.1:{}", container.get_host_port_ipv4(PORT).await?);
-    let servers = vec![run_cases(Endpoint::new(&address, None)?, token).await?];
+    let left_out = PRODUCTION_ONLY.into_iter().chain(CLOUD_SEALS);
+    let result = left_out.fold(Conformance::against(address, token), Conformance::except).run().await?;
     container.rm().await?;
 
-    let result = ConformanceResult {
-        version: ConformanceResult::VERSION,
-        started_at,
-        duration_ms: jiff::Timestamp::now().duration_since(started_at).as_secs_f64() * 1e3,
-        verdict: ConformanceResult::verdict_of(&servers),
-        command: format!("testcontainers-conform {image}"),
-        servers,
-    };
     println!("{}", report::conformance::terminal(&result, false).trim_end());
     let any = |standing| result.servers[0].count(standing) > 0;
-    Ok(if result.verdict == Verdict::Fail || any(Standing::Broken) || !any(Standing::Conforms) {
+    Ok(if result.verdict == Verdict::Fail || any(CaseStatus::Broken) || !any(CaseStatus::Conforms) {
         ExitCode::FAILURE
     } else if result.verdict == Verdict::Pass {
         ExitCode::SUCCESS
@@ -90,29 +76,4 @@ fn publish_on_loopback_only(config: &mut HostConfig) {
     let binding = PortBinding { host_ip: Some("127.0.0.1".to_owned()), host_port: None };
     config.publish_all_ports = Some(false);
     config.port_bindings = Some([(format!("{PORT}/tcp"), Some(vec![binding]))].into());
-}
-
-async fn run_cases(endpoint: Endpoint, token: String) -> Result<ServerConformance, Box<dyn Error>> {
-    let health = Client::new(&endpoint)?.call(reqwest::Method::GET, "sys/health", None).await?.body;
-    let version = health["version"].as_str().ok_or("the server does not report its version")?;
-    let server = Server { product: product_of(&health).to_owned(), version: version.to_owned() };
-
-    let scratch = tempfile::tempdir()?;
-    let folder = RunFolder::make(scratch.path().join("run"))?;
-    let blueprint = scenario::find_blueprint("alphapulse").map_err(|error| error.to_string())?;
-    // The cases that disturb a server need a cluster with storage and unseal keys, which a development server
-    // is not.
-    let choice = SubjectChoice::Address { endpoint, token, destructive: false };
-    let postgres = Err("PostgreSQL that the container can reach".to_owned());
-    let never = std::future::pending();
-    let subject = Subject::prepare(choice, server.clone(), &blueprint, postgres, &folder, &Quiet, never);
-    let subject = Arc::new(subject.await?);
-
-    let mut cases = conformance::all();
-    cases.retain(|case| !PRODUCTION_ONLY.contains(&case.id));
-    cases.retain(|case| !CLOUD_SEALS.iter().any(|prefix| case.id.starts_with(prefix)));
-    let cases =
-        conformance::run(&subject, &cases, &Divergences::committed()?, Limits::default(), &|_| {}).await;
-    subject.tear_down().await?;
-    Ok(ServerConformance { server, backend: subject.backend.clone(), cases })
 }

@@ -5,12 +5,8 @@ mod args;
 mod commands;
 #[cfg(test)]
 mod reference;
-pub mod server;
+mod server;
 mod tools;
-
-pub use vaultquake_driver::exit::Exit;
-pub use vaultquake_driver::options::DEFAULT_SERVER;
-pub use vaultquake_machine_driver::doctor;
 
 use std::process::ExitCode;
 

@@ -7,6 +7,7 @@ mod audit;
 mod bugs;
 mod catalogue;
 mod certificates;
+mod codes;
 mod fixture;
 mod front;
 mod live;
@@ -19,7 +20,6 @@ mod saved;
 mod soak;
 mod state;
 mod unexpected;
-mod wording;
 
 use catalogue::{Mutant, mutants};
 use fixture::Testbed;
@@ -183,8 +183,7 @@ fn judging(judged: &Judged) -> Vec<Trial> {
             saved::check_in_tiny_pieces(&run, &result)?;
             let wrong = matrix::wrong(mutant, &verdicts, &result);
             judged.lock().unwrap_or_else(|poisoned| poisoned.into_inner()).insert(mutant.name, verdicts);
-            wording::check_summaries(mutant.name, &result)?;
-            wording::check_codes(&result)?;
+            codes::check_codes(&result)?;
             if !mutant.is_legal() {
                 unexpected::check(run, &result)?;
             }

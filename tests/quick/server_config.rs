@@ -2,8 +2,8 @@
 //! stay.
 
 use std::path::Path;
-use vaultquake::cluster::node_config::{NodeAddresses, NodePlan, render};
-use vaultquake::scenario::{overrides, scenario_from_text};
+use vaultquake_cluster::backend::node_config::{NodeAddresses, NodePlan, ServerSettings, render};
+use vaultquake_scenario::{overrides, scenario_from_text};
 
 const SCENARIO: &str = "name: x\nsummary: It holds.\nblueprint: alphapulse\nserver: { config: ./vault.hcl \
                         }\nload: [{ workload: kv2.write, route: leader, rate: 20/s }]\nexpect: \
@@ -22,7 +22,12 @@ fn of_node(config: &str) -> (String, String) {
     let plan =
         NodePlan { id: "n1", folder, addresses: &addresses, certificate: None, seal: None, collector: None };
     let shown = overrides(&scenario).join("\n") + &serde_json::to_string(&scenario).unwrap();
-    (render(&scenario.blueprint, &scenario.server, &plan), shown)
+    let settings = ServerSettings {
+        blueprint: &scenario.blueprint,
+        tuning: &scenario.server,
+        deployment: &scenario.deployment,
+    };
+    (render(settings, &plan), shown)
 }
 
 #[test]

@@ -101,7 +101,6 @@ impl RunCa {
     }
 
     /// A certificate for these names and addresses, for a server or a client.
-    #[doc(hidden)]
     pub fn identity(&self, names: &[String]) -> io::Result<Identity> {
         let subject = names.first().map_or("", String::as_str);
         let (certificate, key) = self.sign(subject, names.to_vec(), Validity::Now)?;

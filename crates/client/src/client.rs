@@ -122,14 +122,12 @@ impl Client {
         Self { token: Some(token.to_owned()), ..self.clone() }
     }
 
-    #[doc(hidden)]
     pub fn with_timeout(self, timeout: Option<Duration>) -> Self {
         Self { timeout, ..self }
     }
 
     /// For requests that are repeated until a server has started. One that gets no response must leave time
     /// for the next.
-    #[doc(hidden)]
     pub fn for_polling(self) -> Self {
         self.with_timeout(Some(POLL_TIMEOUT))
     }

@@ -70,7 +70,6 @@ impl ConnectProblem {
         self.in_words(node, url, TlsSettings::by_ca(ca))
     }
 
-    #[doc(hidden)]
     pub fn in_words(&self, node: &str, url: &str, settings: TlsSettings) -> String {
         let has_file = matches!(settings, TlsSettings::Of(AttachSource::File));
         let proxy = if has_file && !crate::ProxySettings::of_this_process().variables().is_empty() {

@@ -156,7 +156,6 @@ impl Endpoint {
     }
 
     /// The same node, for a [`crate::LoadClient`] that connects to a TCP proxy in front of it.
-    #[doc(hidden)]
     pub fn behind_proxy_at(&self, address: SocketAddr) -> Self {
         Self { address, ..self.clone() }
     }

@@ -13,9 +13,6 @@ pub enum EndpointError {
     /// `what` is the key of the attach file that names the file.
     #[error("{what}: {why}")]
     BadFile { what: &'static str, why: InputError },
-    #[deprecated = "`BadFile` took its place"]
-    #[error("cannot use {path} as {what}: {why}")]
-    BadPem { path: String, what: &'static str, why: String },
     #[error("tls_server_name is not a valid host name or IP address")]
     NoName,
     #[error("the header {0} has a name or value that HTTP does not allow")]

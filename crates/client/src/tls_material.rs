@@ -140,7 +140,6 @@ impl TlsMaterial {
     }
 
     /// The same trust in servers, with another client certificate.
-    #[doc(hidden)]
     pub fn with_client_certificate(&self, cert: &Path, key: &Path) -> Result<Self, EndpointError> {
         Ok(Self { trusted: self.trusted.clone(), ..Self::unverified(Some((cert, key)))? })
     }

@@ -25,11 +25,6 @@ impl Source {
             Source::ConfigService => "Configuration Management Service: Vault Integration Guide",
         }
     }
-
-    #[deprecated = "say `document`"]
-    pub fn file(self) -> &'static str {
-        self.document()
-    }
 }
 
 /// Whether a case can run concurrently with others.

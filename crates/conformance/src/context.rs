@@ -77,13 +77,6 @@ impl CaseContext {
         Self { client: self.client.without_token(), is_new_client: false, ..self.clone() }
     }
 
-    /// The same access, with an additional header.
-    pub fn with_header(&self, name: &str, value: &str) -> Self {
-        let mut headers = self.headers.as_ref().clone();
-        headers.push((name.to_owned(), value.to_owned()));
-        Self { headers: Arc::new(headers), ..self.clone() }
-    }
-
     /// Access to a standby, counted from 0, with the operator's token.
     pub fn standby(&self, number: usize) -> Checked<Self> {
         let (Some(node), Some(client)) =

@@ -75,7 +75,6 @@ impl Divergences {
     }
 
     /// Adds a difference that the user accepts on this server, and on no later one.
-    #[doc(hidden)]
     pub fn accept(&mut self, case: String, server: Server, reason: &str) {
         let versions = vec![format!("{ONLY}{}", server.version)];
         let reason = format!("accepted: {reason}");

@@ -230,12 +230,6 @@ impl StandaloneServer {
         exit_reason(&log_tail(&self.said())).unwrap_or("it printed nothing").to_owned()
     }
 
-    /// Replaced by [`StandaloneServer::gist`].
-    #[deprecated = "use `gist`"]
-    pub fn last_line(&self) -> String {
-        self.gist()
-    }
-
     /// All output of the server so far.
     pub fn said(&self) -> String {
         std::fs::read_to_string(&self.log).unwrap_or_default()

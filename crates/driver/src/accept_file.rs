@@ -238,7 +238,7 @@ impl AcceptFile {
 
 /// In UTC, as the date of a night is.
 pub fn today() -> Date {
-    jiff::Timestamp::now().to_zoned(jiff::tz::TimeZone::UTC).date()
+    jiff::Timestamp::now().to_zoned_datetime(jiff::tz::TimeZone::UTC).date()
 }
 
 fn last_day(entry: &Entry) -> Result<Option<Date>> {

@@ -30,6 +30,19 @@ pub struct LoadedScenario {
 }
 
 impl LoadedScenario {
+    /// For a scenario that a program has made.
+    pub fn without_file(scenario: Scenario) -> Self {
+        Self {
+            path: format!("{}.yaml", scenario.name).into(),
+            source: None,
+            scenario,
+            known_findings: Vec::new(),
+            rules: None,
+            stretched: Vec::new(),
+            twin: cluster_description::of_blueprints(),
+        }
+    }
+
     /// The schedule of a run brings the entries that the run accepted. Those of `--accept` replace all of
     /// them.
     pub fn accept(&mut self, accepted: &[KnownFinding]) {

@@ -17,7 +17,7 @@ pub struct RunPlan<'p> {
 }
 
 impl RunPlan<'_> {
-    /// The twin is that of the first run. `-v` and `--json` have the twins of all.
+    /// The twin is that of the first run. `-v` and `--format json` have the twins of all.
     pub fn show(self) -> Exit {
         let mut twins = Vec::<(Provenance, Vec<&str>)>::new();
         let mut rewritten = 0;

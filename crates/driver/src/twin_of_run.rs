@@ -28,7 +28,15 @@ pub fn check_options(options: &RunOptions) -> Result<(), CommandError> {
 
 /// Refuses what does not work with a snapshot, or without one.
 pub fn check_data_options(options: &RunOptions) -> Result<(), CommandError> {
-    options.copy.check().map_err(usage)?;
+    let mut copy = options.copy.clone();
+    // In Kubernetes, the keys unseal the pods.
+    let is_in_kubernetes = options.backend == Backend::Kubernetes || options.kube.is_named();
+    if copy.snapshot.is_none() && copy.keys.take().is_some() && !is_in_kubernetes {
+        return Err(usage(
+            "--keys needs --snapshot or --backend kubernetes; an attach file names the keys as `unseal_keys_file`",
+        ));
+    }
+    copy.check().map_err(usage)?;
     check_audit_logs(options)?;
     if options.copy.snapshot.is_none() {
         return Ok(());

@@ -153,16 +153,21 @@ pub(crate) fn lock_reports(folder: &RunFolder) -> Option<std::fs::File> {
     std::fs::File::open(folder.root()).ok().filter(|folder| folder.lock().is_ok())
 }
 
-/// Renders the reports of a judged run again from its saved result.
-pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
+/// Reads the saved result of a judged run, and writes nothing.
+pub fn read_judged(folder: &RunFolder) -> Result<(JudgedRun, ChartData), ReportError> {
     let judge = read(folder)?;
     let path = folder.result_json();
     let saved = std::fs::read(&path).map_err(|source| ReadError::Io { path: path.clone(), source })?;
     let result: RunResult =
         serde_json::from_slice(&saved).map_err(|source| ReadError::NotARun { path: path.clone(), source })?;
-    let result = with_rehearsal(folder, result);
-    write_reports(folder, &judge.picture(), &result)?;
-    JudgedRun::new(judge.run(), result).without_secrets(folder)
+    Ok((JudgedRun::new(judge.run(), with_rehearsal(folder, result)), judge.picture()))
+}
+
+/// Renders the reports of a judged run again from its saved result.
+pub fn render_again(folder: &RunFolder) -> Result<JudgedRun, ReportError> {
+    let (judged, picture) = read_judged(folder)?;
+    write_reports(folder, &picture, &judged.result)?;
+    judged.without_secrets(folder)
 }
 
 /// Judges the folder again and writes `recheck.json`, never `result.json`. In a read-only folder it only

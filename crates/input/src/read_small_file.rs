@@ -29,7 +29,6 @@ impl InputError {
     }
 
     /// Adds a further error of the same file, on a line of its own.
-    #[doc(hidden)]
     #[must_use]
     pub fn and(self, next: Self) -> Self {
         Self { reason: format!("{}\n{next}", self.reason), ..self }

@@ -46,7 +46,7 @@ pub struct Files {
 impl Files {
     /// The user's files on this machine. A CA from the servers' pods is written to `ca_file`.
     pub fn here(
-        options: &KubeOptions,
+        RunOptions { kube: options, copy, .. }: &RunOptions,
         addresses: PathBuf,
         ca_file: &Path,
         verification: &Verification,
@@ -57,7 +57,7 @@ impl Files {
         Ok(Self {
             addresses,
             token: path(&options.token_file)?.unwrap_or_default(),
-            unseal_keys: path(&options.unseal_keys_file)?,
+            unseal_keys: path(&copy.keys)?,
             ca_cert: found.transpose()?.or(path(&options.ca_cert)?),
             identity: path(&options.client_cert)?.zip(path(&options.client_key)?),
         })
@@ -190,7 +190,7 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, CommandError> {
         verification.summary().iter().chain(&verification.remarks).for_each(|line| errln!("{line}"));
         let addresses = folder.join(format!("{name}.addresses"));
         let ca_file = folder.join(format!("{name}.ca.pem"));
-        let files = Files::here(options, addresses, &ca_file, &verification).map_err(setup_failed)?;
+        let files = Files::here(args, addresses, &ca_file, &verification).map_err(setup_failed)?;
         refresh(&api, &files.addresses).await.map_err(setup_failed)?;
         let text =
             describe_cluster(&layout, options, options.place.context.as_deref(), &files, &verification, "");

@@ -10,7 +10,7 @@ use tokio::net::TcpListener;
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::backend::attach::AttachCluster;
 use vaultquake_cluster::bootstrap::unseal;
-use vaultquake_driver::options::KubeOptions;
+use vaultquake_driver::options::RunOptions;
 use vaultquake_kubecheck::installation::Installation;
 use vaultquake_kubernetes::api::KubeApi;
 use vaultquake_kubernetes::hook::{Order, run};
@@ -27,9 +27,10 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 pub async fn recover(
     api: &KubeApi,
     layout: &Installation<'_>,
-    options: &KubeOptions,
+    args: &RunOptions,
     verification: &Verification,
 ) -> Vec<String> {
+    let options = &args.kube;
     let mut errors = Vec::new();
     errors.extend(remove_cuts(api).await.err().map(|error| error.to_string()));
     if options.disposable.is_some() {
@@ -44,7 +45,7 @@ pub async fn recover(
             errors.extend(run(api, "heal-drain", &order).await.err().map(|error| error.to_string()));
         }
     }
-    if let Err(reason) = open_and_clean(api, layout, options, verification, &mut errors).await {
+    if let Err(reason) = open_and_clean(api, layout, args, verification, &mut errors).await {
         errors.push(reason.into());
     }
     errors
@@ -53,10 +54,11 @@ pub async fn recover(
 async fn open_and_clean(
     api: &KubeApi,
     layout: &Installation<'_>,
-    options: &KubeOptions,
+    args: &RunOptions,
     verification: &Verification,
     errors: &mut Vec<String>,
 ) -> Result<()> {
+    let options = &args.kube;
     let scheme = if layout.is_tls() { "https" } else { "http" };
     let mut nodes = Vec::new();
     for pod in layout.pod_names() {
@@ -67,7 +69,7 @@ async fn open_and_clean(
         );
     }
     let scratch = tempfile::tempdir()?;
-    let files = Files::here(options, PathBuf::new(), &scratch.path().join("ca.pem"), verification);
+    let files = Files::here(args, PathBuf::new(), &scratch.path().join("ca.pem"), verification);
     let mut file = json!({ "nodes": nodes });
     files?.add_to(&mut file);
     if let Some(id) = &options.disposable {

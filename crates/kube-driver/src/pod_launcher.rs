@@ -41,7 +41,7 @@ const SEAL_STATUS_WITHIN: Duration = Duration::from_secs(10);
 
 pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
     let options = &args.kube;
-    let inputs = Inputs::read(options)?;
+    let inputs = Inputs::read(args)?;
     let mut planned = load_scenarios(&args.paths, args.tag.as_deref()).map_err(usage)?;
     stretch_all(args, &mut planned)?;
     if planned.is_empty() {
@@ -110,7 +110,7 @@ pub fn in_pod(args: &RunOptions) -> Result<Exit, CommandError> {
             Err(reason) => {
                 errln!("vaultquake: {reason}; the cluster is healed from here");
                 let _ = runner.remove().await;
-                let left = recover(&api, &layout, options, &verification).await;
+                let left = recover(&api, &layout, args, &verification).await;
                 let left = if left.is_empty() { "nothing is left".to_owned() } else { left.join("; ") };
                 Err(setup_failed(format!("the run was lost with its pod; {left}")))
             }

@@ -39,13 +39,11 @@ pub struct Inputs {
 }
 
 impl Inputs {
-    pub fn read(options: &KubeOptions) -> Result<Self, CommandError> {
+    pub fn read(RunOptions { kube: options, copy, .. }: &RunOptions) -> Result<Self, CommandError> {
         type Reader = fn(&Path) -> Result<Vec<u8>, InputError>;
         let named: [(&str, &str, &Option<PathBuf>, Reader); 5] = [
             (TOKEN, "--token-file", &options.token_file, |path| Ok(read_token(path)?.into())),
-            (UNSEAL_KEYS, "--keys", &options.unseal_keys_file, |path| {
-                Ok(read_unseal_keys(path)?.join("\n").into())
-            }),
+            (UNSEAL_KEYS, "--keys", &copy.keys, |path| Ok(read_unseal_keys(path)?.join("\n").into())),
             (CA, "--ca-cert", &options.ca_cert, read_bytes),
             (CLIENT_CERT, "--client-cert", &options.client_cert, read_bytes),
             (CLIENT_KEY, "--client-key", &options.client_key, read_bytes),
@@ -273,10 +271,10 @@ fn arguments(args: &RunOptions, paths: &[String], remarks: &[String]) -> Result<
         ..args.clone()
     };
     // The pod gets its command as text, and opens none of these.
-    let KubeOptions { token_file, unseal_keys_file, ca_cert, client_cert, client_key, runner_patch, .. } =
-        &mut inside.kube;
-    for path in
-        [token_file, unseal_keys_file, ca_cert, client_cert, client_key, runner_patch].into_iter().flatten()
+    let KubeOptions { token_file, ca_cert, client_cert, client_key, runner_patch, .. } = &mut inside.kube;
+    for path in [token_file, &mut inside.copy.keys, ca_cert, client_cert, client_key, runner_patch]
+        .into_iter()
+        .flatten()
     {
         *path = path.display().to_string().into();
     }

@@ -9,7 +9,7 @@ use vaultquake_model::error::Result;
 
 /// What is missing if a scenario drains and no node is named.
 pub const WITHOUT_DRAINS: &str =
-    "The rights to drain are left out: add --node NAME for each node that may be drained.";
+    "The rights to drain are left out: add --drain NAME for each node that may be drained.";
 
 /// Cluster-wide rules come last, under a line that says so.
 pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String> {
@@ -46,7 +46,7 @@ pub fn manifest(scope: &Scope, actions: &BTreeSet<ApiAction>) -> Result<String> 
 
 /// They stand in comments and commands too.
 fn check_names(scope: &Scope) -> Result<()> {
-    let nodes = scope.nodes.iter().map(|node| ("--node", node.as_str()));
+    let nodes = scope.nodes.iter().map(|node| ("--drain", node.as_str()));
     for (option, name) in
         [("--namespace", scope.namespace), ("--statefulset", scope.set)].into_iter().chain(nodes)
     {
@@ -174,6 +174,6 @@ mod tests {
                 .to_string()
                 .starts_with("--namespace: `a\\nkind: x`")
         );
-        assert!(printed("a", &["node-1,node-2"], &[]).unwrap_err().to_string().starts_with("--node:"));
+        assert!(printed("a", &["node-1,node-2"], &[]).unwrap_err().to_string().starts_with("--drain:"));
     }
 }

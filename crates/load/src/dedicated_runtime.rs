@@ -24,7 +24,7 @@ impl DedicatedRuntime {
     }
 
     /// For tasks that time nothing, and so need no higher priority.
-    pub(crate) fn in_background(name: &str) -> io::Result<Self> {
+    pub fn in_background(name: &str) -> io::Result<Self> {
         Self::prepared_by(name, || {})
     }
 

@@ -18,7 +18,6 @@ pub struct Certificate {
 }
 
 impl Certificate {
-    #[doc(hidden)]
     pub fn event(&self) -> Event {
         Event::Certificate { serial: self.serial.to_string(), der: STANDARD.encode(&self.der) }
     }

@@ -115,14 +115,12 @@ impl Keyspace {
     }
 
     /// Says which role the tenants have. `prefix` is the beginning of every name on an attached cluster.
-    #[doc(hidden)]
     pub fn with_role(self, role: &AppRole, prefix: &str) -> Self {
         let policies = self.tenants.iter().map(|tenant| tenant_policies(role, prefix, &tenant.tenant_id));
         Self { grants: policies.map(|policies| Grant::new(policies, role.token_ttl)).collect(), ..self }
     }
 
     /// The passwords and private keys to search the servers' files for, each with the words for its kind.
-    #[doc(hidden)]
     pub fn issued_secrets(&self) -> Vec<(&'static str, String)> {
         self.issued.all()
     }
@@ -254,7 +252,6 @@ impl Keyspace {
 
     /// Whether a text contains values of this run, but none that `is_own` accepts. A value that is cut off
     /// does not count.
-    #[doc(hidden)]
     pub fn shows_only_foreign_values(&self, text: &str, is_own: impl Fn(&str) -> bool) -> bool {
         let start = format!("{}-", self.canary);
         let whole = |(at, _)| {

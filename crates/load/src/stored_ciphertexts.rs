@@ -67,7 +67,6 @@ impl Ciphertexts {
     }
 
     /// Every one, in parts that fit into memory.
-    #[doc(hidden)]
     pub fn in_parts(&self) -> impl Iterator<Item = Vec<Arc<Ciphertext>>> + use<> {
         let file = self.kept.lock().unwrap().older.as_mut().and_then(|(path, file)| {
             let _ = file.flush();

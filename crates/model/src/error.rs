@@ -45,7 +45,7 @@ impl<E: Into<Boxed>> From<E> for Error {
     }
 }
 
-/// For journals, and for the released functions that return a message.
+/// For journals and reports, which store the message.
 impl From<Error> for String {
     fn from(error: Error) -> Self {
         error.to_string()

@@ -48,10 +48,6 @@ impl Span {
     pub fn as_ms(self) -> f64 {
         self.0.as_secs_f64() * 1e3
     }
-
-    pub fn as_us(self) -> u64 {
-        self.0.as_micros() as u64
-    }
 }
 
 /// The length of a unit of time in milliseconds.

@@ -77,7 +77,6 @@ impl<'s> ReleaseMatcher<'s> {
 
 impl Server {
     /// Whether a version of an entry names this server with [`ONLY`].
-    #[doc(hidden)]
     pub fn is_only(&self, product: &str, version: &str) -> bool {
         version.strip_prefix(ONLY).is_some_and(|version| self.is_release(product, version))
     }

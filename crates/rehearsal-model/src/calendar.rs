@@ -190,5 +190,5 @@ pub struct CalendarGap {
 
 /// All days of a calendar are in UTC.
 pub fn utc_date(time: Timestamp) -> Date {
-    time.to_zoned(TimeZone::UTC).date()
+    time.to_zoned_datetime(TimeZone::UTC).date()
 }

@@ -43,4 +43,4 @@ pub use suite::{
     Shards, said, shards_markdown, shards_terminal, suite_markdown, suite_run_line, suite_terminal,
 };
 pub use trend::{index, shards_index, trends};
-pub use twin::{twin_lines, twin_terminal};
+pub use twin::twin_lines;

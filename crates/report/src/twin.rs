@@ -2,7 +2,7 @@
 
 use crate::document::ParagraphKind::Hanging;
 use crate::document::Style::Strong;
-use crate::document::{self, Block, Format, each, with_code};
+use crate::document::{Block, Format, each, with_code};
 use vaultquake_model::Provenance;
 
 pub fn twin_lines(twin: Option<&Provenance>, format: Format) -> Block {
@@ -10,8 +10,4 @@ pub fn twin_lines(twin: Option<&Provenance>, format: Format) -> Block {
     each(lines, |(label, text)| {
         Hanging.text(Strong.text(format!("{label}:")) + " " + with_code(&text, format))
     })
-}
-
-pub fn twin_terminal(twin: &Provenance, colour: bool) -> String {
-    document::terminal::render(&twin_lines(Some(twin), Format::Terminal), colour)
 }

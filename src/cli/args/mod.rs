@@ -1,4 +1,4 @@
-//! The test of the released command lines. The crate `cli` has the arguments.
+//! The tests of the documented command lines. The crate `cli` has the arguments.
 
 use clap::{Args, Parser};
 use vaultquake_cli::args::{Cli, Command};

@@ -34,9 +34,7 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
         return Exit::Usage;
     }
     vaultquake_driver::frontend::print_json(&compared);
-    if !args.json {
-        outln!("{}", report::comparison(&compared).trim());
-    }
+    outln!("{}", report::comparison(&compared).trim());
     if compared.any(Change::TooFewRuns) {
         errln!(
             "vaultquake: these metrics need {} runs on each side in which they are measured",
@@ -107,7 +105,7 @@ mod tests {
         let after = folder_of(&[20.1, 20.2, 20.3, 20.4, 20.5], 2);
         assert_eq!(compared(&before, &after, &[]), Exit::Failed);
         assert_eq!(compared(&after, &before, &[]), Exit::Pass);
-        assert_eq!(compared(&before, &before, &["--json"]), Exit::Pass);
+        assert_eq!(compared(&before, &before, &[]), Exit::Pass);
         let few = folder_of(&[30.0, 31.0], 2);
         assert_eq!(compared(&before, &few, &[]), Exit::Inconclusive);
     }

@@ -97,7 +97,7 @@ impl Testbed {
         command.arg("--disposable").arg(self.disposable()).arg("--out").arg(out).arg(scenario);
         command.arg("--token-file").arg(self.file("token"));
         if self.installed != Some(Layout::Mended) {
-            command.arg("--unseal-keys-file").arg(self.file("init.txt"));
+            command.arg("--keys").arg(self.file("init.txt"));
         }
         command
     }

@@ -77,7 +77,7 @@ pub fn drain_by_an_operator(testbed: &mut Testbed) {
     let scenario = scenario(&directory, DRAIN);
     let kubeconfig = directory.join("kubeconfig");
     let roles = format!(
-        "vaultquake kube role '{}' --context vaultquake-test --namespace openbao --runners 2 --node {node}",
+        "vaultquake kube role '{}' --context vaultquake-test --namespace openbao --runners 2 --drain {node}",
         scenario.display()
     );
     testbed.shell(&format!(

@@ -145,7 +145,7 @@ pub fn send_their_requests_as_load() {
     fs::write(directory.join("logged.yaml"), scenario).unwrap();
     let mut command = vaultquake();
     command.current_dir(&directory).args(["run", "logged.yaml", "--snapshot", "prod.snap", "--keys", "keys"]);
-    command.args(["--server", TO, "--traffic", "audit.log", "--out"]).arg(directory.join("out"));
+    command.args(["--server", TO, "--audit-log", "audit.log", "--out"]).arg(directory.join("out"));
     let run = finish(Running::start(&directory, &mut command));
     run.ended.expect_code(0);
     let result = crate::harness::result(&run.folder);

@@ -11,6 +11,7 @@ mod copied_clients;
 mod copied_seal;
 mod damage;
 mod disk;
+mod library;
 mod limits;
 mod long_run;
 mod measurement_accuracy;
@@ -21,8 +22,6 @@ mod power;
 pub mod restore_drill;
 mod reused;
 mod rolling_upgrade;
-#[path = "../../../examples/run-scenario.rs"]
-mod run_scenario;
 mod runs;
 mod saved;
 mod secrets;
@@ -63,7 +62,8 @@ const WEEKLY: [&str; 20] = [
 /// Tests that examine the same run of `runs` are either all here or none, because its folder ends with the
 /// group.
 const SHARING: &[&str] = &[
-    "the_example_of_the_library_passes",
+    "library::a_test_cluster_fails_over_and_leaves_nothing",
+    "library::the_examples_with_a_test_cluster_pass",
     "copied_clients::send_their_requests_as_load",
     "change_gate::stops_a_break_and_lists_a_grant",
     "audit::values_written_down_as_they_are",
@@ -94,7 +94,6 @@ pub fn run_all(group: &mut Group) {
     let on_servers: [(&str, fn()); _] = [
         ("copied_clients::send_their_requests_as_load", copied_clients::send_their_requests_as_load),
         ("change_gate::stops_a_break_and_lists_a_grant", change_gate::stops_a_break_and_lists_a_grant),
-        ("the_example_of_the_library_passes", || run_scenario::main().unwrap()),
         ("limits::a_quota_below_the_load", limits::a_quota_below_the_load_passes_and_is_named),
         ("limits::a_quota_that_refuses_everything", limits::a_quota_that_refuses_everything_does_not_pass),
         ("limits::a_node_that_stays_stopped", limits::a_node_that_stays_stopped_is_given_up),
@@ -149,6 +148,7 @@ pub fn run_all(group: &mut Group) {
         calendar::TESTS,
         clock::TESTS,
         damage::TESTS,
+        library::TESTS,
         restore_drill::TESTS,
         storage_migration::TESTS,
     ]
@@ -174,7 +174,11 @@ pub fn run_all(group: &mut Group) {
 
 pub fn run_on_a_calm_machine(group: &mut Group) {
     let name = "rolling_upgrade::fails_if_the_new_version_cannot_lead";
-    group.run(vec![on_a_server(group, name, rolling_upgrade::fails)]);
+    group.prefer_threads(1);
+    group.run(vec![
+        on_a_server(group, name, rolling_upgrade::fails),
+        on_a_server(group, "library::the_example_runs_a_scenario", library::the_example_runs_a_scenario),
+    ]);
 }
 
 fn on_a_server(group: &Group, name: &str, test: fn()) -> Trial {

@@ -6,19 +6,11 @@ use std::path::PathBuf;
 
 /// The `max_width` of rustfmt, which leaves comments alone.
 const COLUMNS_MAX: usize = 110;
-/// The tests of what is released are never edited.
-const RELEASED: [&str; 2] = ["tests/quick/released", "src/cli/args/tests.rs"];
 
-fn editable_files() -> Vec<(PathBuf, String)> {
+fn rust_files() -> Vec<(PathBuf, String)> {
     let others = ["tests", "benches", "examples"].map(|folder| root().join(folder));
-    let mut files = Vec::new();
-    for path in others.into_iter().chain(crates().into_values()).flat_map(|folder| sources(&folder)) {
-        if !RELEASED.iter().any(|released| path.starts_with(root().join(released))) {
-            let text = fs::read_to_string(&path).unwrap();
-            files.push((path, text));
-        }
-    }
-    files
+    let paths = others.into_iter().chain(crates().into_values()).flat_map(|folder| sources(&folder));
+    paths.map(|path| (path.clone(), fs::read_to_string(path).unwrap())).collect()
 }
 
 /// What follows the parentheses with which the text begins.
@@ -54,7 +46,7 @@ fn a_tuple_that_is_built_to_be_taken_apart_is_recognised() {
 #[test]
 fn a_let_binds_one_value() {
     let mut wrong = Vec::new();
-    for (path, text) in editable_files() {
+    for (path, text) in rust_files() {
         for statement in text.split("let ").skip(1).filter(|statement| binds_several_values(statement)) {
             wrong.push(format!("{}: {}", path.display(), statement.lines().next().unwrap_or_default()));
         }
@@ -63,7 +55,7 @@ fn a_let_binds_one_value() {
 }
 
 fn files_with(code: &str) -> Vec<PathBuf> {
-    editable_files().into_iter().filter(|(_, text)| text.contains(code)).map(|(path, _)| path).collect()
+    rust_files().into_iter().filter(|(_, text)| text.contains(code)).map(|(path, _)| path).collect()
 }
 
 #[test]
@@ -81,7 +73,7 @@ fn a_condition_is_not_written_as_a_filter() {
 #[test]
 fn comments_fit_the_line() {
     let mut wrong = Vec::new();
-    for (path, text) in editable_files() {
+    for (path, text) in rust_files() {
         // A JSON Schema would show the breaks of these lines.
         let has_schema = text.contains("JsonSchema");
         for (number, line) in (1..).zip(text.lines()) {

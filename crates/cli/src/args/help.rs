@@ -123,7 +123,6 @@ pub fn output(matches: &ArgMatches) -> Output {
     };
     Output {
         is_json: format.is_some_and(|it| it == "json")
-            || is_set("json")
             || matches!(of_assess, Some(CheckFormat::Json | CheckFormat::Sarif)),
         shows_all_rows: is_set(ALL_ROWS),
     }
@@ -147,12 +146,8 @@ mod tests {
     }
 
     #[test]
-    fn the_old_and_the_new_spelling_ask_for_json() {
-        for arguments in [
-            &["compare", "a", "b", "--json"][..],
-            &["compare", "a", "b", "--format", "json"],
-            &["doctor", "--format=json"],
-        ] {
+    fn format_asks_for_json() {
+        for arguments in [&["compare", "a", "b", "--format", "json"][..], &["doctor", "--format=json"]] {
             assert!(
                 output(&command().get_matches_from([&["vaultquake"], arguments].concat())).is_json,
                 "{arguments:?}"

@@ -25,7 +25,7 @@ pub enum KubeCommand {
         #[command(flatten)]
         place: KubeLocation,
         /// A node that may be drained; can be repeated
-        #[arg(long = "drain", alias = "node", value_name = "NODE")]
+        #[arg(long = "drain", value_name = "NODE")]
         node: Vec<String>,
         #[command(flatten)]
         features: KubeFeatures,

@@ -232,9 +232,6 @@ pub struct CompareArgs {
     /// Also compare runs of different machines, backends or scenarios, and list the differences
     #[arg(long)]
     pub anyway: bool,
-    /// The older spelling of `--format json`
-    #[arg(long, hide = true)]
-    pub json: bool,
 }
 
 #[derive(Args)]
@@ -291,7 +288,7 @@ pub struct FromSnapshotArgs {
     pub copy: SnapshotOptions,
     /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or
     /// PRODUCT=/path/to/binary
-    #[arg(long, value_name = "SERVER", alias = "server")]
+    #[arg(long, value_name = "SERVER")]
     pub from: String,
     /// Without access to OpenBao's makers, accept a Python package whose hash is not built in
     #[arg(long)]

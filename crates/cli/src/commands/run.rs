@@ -7,26 +7,13 @@ use vaultquake_driver::tools;
 use vaultquake_scenario::find_named;
 
 pub fn run(args: RunOptions) -> Exit {
-    let mut options = match find_named(&args.paths) {
+    let options = match find_named(&args.paths) {
         Ok(paths) => RunOptions { paths, ..args },
         Err(errors) => {
             errln!("{errors}");
             return Exit::Usage;
         }
     };
-    if options.copy.snapshot.is_none()
-        && !options.like.is_given()
-        && let Some(keys) = options.copy.keys.take()
-    {
-        if options.backend != Backend::Kubernetes {
-            errln!(
-                "vaultquake: --keys needs --snapshot or --backend kubernetes; an attach file names the keys \
-                 as `unseal_keys_file`"
-            );
-            return Exit::Usage;
-        }
-        options.kube.unseal_keys_file = Some(keys);
-    }
     if let Err(error) = vaultquake_driver::twin_of_run::check_options(&options) {
         return error.report();
     }

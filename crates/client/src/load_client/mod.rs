@@ -156,11 +156,6 @@ impl LoadClient {
         Self::over(&self.endpoint, tls, self.keeps)
     }
 
-    #[deprecated = "use `without_keep_alive`"]
-    pub fn without_keeping(&self) -> Self {
-        self.without_keep_alive()
-    }
-
     /// The node's address, which distinguishes it from the others.
     pub fn address(&self) -> SocketAddr {
         self.endpoint.address

@@ -226,18 +226,15 @@ pub trait Cluster: Send + Sync {
     }
 
     /// The founders that join without a vote.
-    #[doc(hidden)]
     fn non_voters(&self) -> &[NodeId] {
         &[]
     }
 
     /// The nodes that form the cluster. The others are started when they join.
-    #[doc(hidden)]
     fn founders(&self) -> &[Node] {
         self.nodes().get(..self.voters() + self.non_voters().len()).unwrap_or(self.nodes())
     }
 
-    #[doc(hidden)]
     fn health_source(&self) -> HealthSource {
         match self.storage() {
             None => HealthSource::Autopilot,
@@ -246,13 +243,11 @@ pub trait Cluster: Send + Sync {
     }
 
     /// The PostgreSQL or Consul that we started as the storage.
-    #[doc(hidden)]
     fn storage(&self) -> Option<&dyn SharedStorage> {
         None
     }
 
     /// The seals of the nodes, if they can be changed.
-    #[doc(hidden)]
     fn seals(&self) -> Option<&NodeSeals> {
         None
     }
@@ -288,26 +283,22 @@ pub trait Cluster: Send + Sync {
     }
 
     /// A disk that only this node uses.
-    #[doc(hidden)]
     fn disk(&self, _node: &NodeId, _disk: Disk) -> Option<Arc<MountedDisk>> {
         None
     }
 
     /// A node in the sandbox, with its supervisor.
-    #[doc(hidden)]
     fn supervised(&self, _node: &NodeId) -> Option<Arc<crate::hosts::Supervised>> {
         None
     }
 
     /// The store of a node, with the id and the address by which Raft knows the node. A user's files have
     /// their own.
-    #[doc(hidden)]
     fn raft_peer(&self, node: &NodeId) -> Option<DataDir> {
         self.store(node)
     }
 
     /// The host in the sandbox on which a node runs.
-    #[doc(hidden)]
     fn host(&self, _node: &NodeId) -> Option<Arc<crate::hosts::Host>> {
         None
     }

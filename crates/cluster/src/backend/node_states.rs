@@ -85,81 +85,67 @@ impl ClusterView {
         }
     }
 
-    #[doc(hidden)]
     pub fn with_raft_ids(self, raft_ids: Vec<NodeId>) -> Self {
         Self { raft_ids, ..self }
     }
 
-    #[doc(hidden)]
     pub fn raft_ids(&self) -> &[NodeId] {
         &self.raft_ids
     }
 
-    #[doc(hidden)]
     pub fn with_non_voters(self, non_voters: Vec<NodeId>) -> Self {
         Self { non_voters, ..self }
     }
 
     /// The nodes that count for no quorum, and never lead.
-    #[doc(hidden)]
     pub fn non_voters(&self) -> &[NodeId] {
         &self.non_voters
     }
 
     /// The nodes of [`Self::running`] that vote.
-    #[doc(hidden)]
     pub fn running_voters(&self) -> Vec<NodeId> {
         self.those(Presence::Running, &self.ids).filter(|id| !self.non_voters.contains(id)).cloned().collect()
     }
 
     /// The id of the node that Raft knows by this one. An unknown member keeps its own.
-    #[doc(hidden)]
     pub fn id_of_member(&self, member: &str) -> NodeId {
         let index = self.raft_ids.iter().position(|id| id.as_str() == member);
         index.map_or_else(|| NodeId::new(member), |index| self.ids[index].clone())
     }
 
-    #[doc(hidden)]
     pub fn note_distances(&self, distances: LinkMap) {
         self.distances.get_or_init(|| distances);
     }
 
     /// The delays that the links have without any fault, because the cluster has sites.
-    #[doc(hidden)]
     pub fn distances(&self) -> LinkMap {
         self.distances.get().cloned().unwrap_or_default()
     }
 
-    #[doc(hidden)]
     pub fn note_twin(&self) {
         self.is_of_twin.store(true, Ordering::Relaxed);
     }
 
     /// A twin has the nodes and the data of production on one machine, so observers must cost it little.
-    #[doc(hidden)]
     pub fn is_of_twin(&self) -> bool {
         self.is_of_twin.load(Ordering::Relaxed)
     }
 
     /// How long a node that has started stays sealed, until its key holders are there.
-    #[doc(hidden)]
     pub fn unseal_takes(&self) -> Duration {
         Duration::from_millis(self.unseal_takes_ms.load(Ordering::Relaxed))
     }
 
-    #[doc(hidden)]
     pub fn set_unseal_takes(&self, time: Duration) {
         self.unseal_takes_ms.store(time.as_millis() as u64, Ordering::Relaxed);
     }
 
-    #[doc(hidden)]
     pub fn note_clock_offset(&self, by_s: i64) {
         self.clock_offsets_s[0].fetch_min(by_s, Ordering::Relaxed);
         self.clock_offsets_s[1].fetch_max(by_s, Ordering::Relaxed);
     }
 
     /// How far the clocks of the run so far can delay the end of a credential.
-    #[doc(hidden)]
     pub fn clock_spread(&self) -> Duration {
         let [lowest_s, highest_s] = self.clock_offsets_s.each_ref().map(|by_s| by_s.load(Ordering::Relaxed));
         Duration::from_secs(highest_s.abs_diff(lowest_s))
@@ -179,32 +165,27 @@ impl ClusterView {
         self.ids.iter().position(|other| other == id)
     }
 
-    #[doc(hidden)]
     #[inline]
     pub fn presence(&self, index: usize) -> Presence {
         PRESENCES[usize::from(self.presences[index].load(Ordering::Relaxed))]
     }
 
-    #[doc(hidden)]
     pub fn set_presence(&self, index: usize, presence: Presence) {
         self.has_other_members.store(true, Ordering::Relaxed);
         self.presences[index].store(presence as u8, Ordering::Relaxed);
     }
 
     /// Whether any node was ever something else than `Running`.
-    #[doc(hidden)]
     pub fn has_other_members(&self) -> bool {
         self.has_other_members.load(Ordering::Relaxed)
     }
 
     /// The entries of the nodes with this presence, from a list with one entry for each node.
-    #[doc(hidden)]
     pub fn those<'t, T>(&self, presence: Presence, all: &'t [T]) -> impl Iterator<Item = &'t T> {
         all.iter().enumerate().filter(move |(index, _)| self.presence(*index) == presence).map(|(_, it)| it)
     }
 
     /// The nodes that have joined and are not down for good.
-    #[doc(hidden)]
     pub fn running(&self) -> Vec<NodeId> {
         self.those(Presence::Running, &self.ids).cloned().collect()
     }
@@ -274,11 +255,6 @@ impl ClusterView {
         self.stirred.notify_waiters();
     }
 
-    #[deprecated = "use `notify_activity`"]
-    pub fn stir(&self) {
-        self.notify_activity()
-    }
-
     /// To be called before the first fault. From then on the cluster never counts as calm.
     pub fn expect_faults(&self) {
         self.stirred_until_ms.store(u64::MAX, Ordering::Relaxed);
@@ -290,30 +266,15 @@ impl ClusterView {
         self.stirred_until_ms.load(Ordering::Relaxed) <= self.now_ms()
     }
 
-    #[deprecated = "use `is_idle`"]
-    pub fn is_calm(&self) -> bool {
-        self.is_idle()
-    }
-
     /// Ends when something begins to happen, also between this call and the first poll of the future.
     pub fn activity_notified(&self) -> Notified<'_> {
         self.stirred.notified()
-    }
-
-    #[deprecated = "use `activity_notified`"]
-    pub fn stirred(&self) -> Notified<'_> {
-        self.activity_notified()
     }
 
     /// To be called if a slow response is better than none, because nobody measures how soon a hang is
     /// noticed.
     pub fn use_long_timeouts(&self) {
         self.is_patient.store(true, Ordering::Relaxed);
-    }
-
-    #[deprecated = "use `use_long_timeouts`"]
-    pub fn be_patient(&self) {
-        self.use_long_timeouts()
     }
 
     /// Whether observers wait longer for each response.
@@ -331,23 +292,19 @@ impl ClusterView {
     }
 
     /// From now on observers record less of what is as usual, to keep the journal small.
-    #[doc(hidden)]
     pub fn begin_long_run(&self) {
         self.is_long_run.store(true, Ordering::Relaxed);
     }
 
-    #[doc(hidden)]
     pub fn is_long_run(&self) -> bool {
         self.is_long_run.load(Ordering::Relaxed)
     }
 
     /// The machine has more runs than cores, so observers trade resolution for processor time.
-    #[doc(hidden)]
     pub fn note_crowded(&self) {
         self.is_crowded.store(true, Ordering::Relaxed);
     }
 
-    #[doc(hidden)]
     pub fn is_crowded(&self) -> bool {
         self.is_crowded.load(Ordering::Relaxed)
     }

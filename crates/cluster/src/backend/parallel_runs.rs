@@ -19,7 +19,6 @@ impl ParallelRuns {
     }
 
     /// For many small runs on each core, which measure only outages. Their observers poll less often.
-    #[doc(hidden)]
     pub fn crowded(at_once: u16) -> Self {
         Self { is_crowded: true, ..Self::at_once(at_once) }
     }
@@ -34,7 +33,6 @@ impl ParallelRuns {
         self.at_once
     }
 
-    #[doc(hidden)]
     pub fn is_crowded(&self) -> bool {
         self.is_crowded
     }

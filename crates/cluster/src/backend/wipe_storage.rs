@@ -54,7 +54,6 @@ impl DataDir {
     }
 
     /// Where a server keeps its id, unless its configuration has one.
-    #[doc(hidden)]
     pub fn node_id_file(&self) -> PathBuf {
         self.data.join("node-id")
     }
@@ -64,7 +63,6 @@ impl DataDir {
     }
 
     /// The same where `non_voters` stay without a vote.
-    #[doc(hidden)]
     pub fn write_recovery_file_beside(&self, non_voters: &[NodeId], peers: &[DataDir]) -> io::Result<()> {
         let peer = |peer: &DataDir| json!({ "id": peer.node, "address": peer.raft_addr, "non_voter": non_voters.contains(&peer.node) });
         let peers: Vec<_> = peers.iter().map(peer).collect();

@@ -72,11 +72,9 @@ pub trait Progress: Send + Sync {
     fn step(&self, step: &str, took: std::time::Duration);
 
     /// The first election was shorter than the configuration says.
-    #[doc(hidden)]
     fn started_quickly(&self) {}
 
     /// The restore of a snapshot hung, and begins again.
-    #[doc(hidden)]
     fn restore_hung(&self) {}
 }
 

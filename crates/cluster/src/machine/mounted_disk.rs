@@ -44,7 +44,6 @@ impl MountedDisk {
         Ok(Self { at: at.to_owned(), is_mounted: AtomicBool::new(true), device: None })
     }
 
-    #[doc(hidden)]
     pub fn can_fail(&self) -> bool {
         self.device.is_some()
     }
@@ -71,19 +70,16 @@ impl MountedDisk {
     }
 
     /// Writes everything to the device, if there is one.
-    #[doc(hidden)]
     pub fn sync(&self) -> io::Result<()> {
         self.device().map_or(Ok(()), |device| device.sync())
     }
 
     /// Lets every write fail. Returns the error of a test write.
-    #[doc(hidden)]
     pub fn fail(&self) -> io::Result<io::Error> {
         self.device()?.fail()
     }
 
     /// Lets every write wait.
-    #[doc(hidden)]
     pub fn freeze(&self) -> io::Result<FrozenDisk> {
         // No other fault may mount it again meanwhile.
         let _device = self.device()?;
@@ -91,7 +87,6 @@ impl MountedDisk {
     }
 
     /// Mounts a failed disk again, without what had not reached its device.
-    #[doc(hidden)]
     pub fn recover(&self) -> io::Result<()> {
         match self.device() {
             Ok(mut device) if device.has_failed => device.remount(),

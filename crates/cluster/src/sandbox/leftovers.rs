@@ -12,8 +12,6 @@ pub const KMS_SOCKET: &str = "kms.sock";
 
 /// In the private folder. Says that everything below is of a copied cluster.
 const MARK: &str = "copy-of-a-cluster";
-/// The folder for the old version on another copy of the store.
-pub const WAY_BACK: &str = "way-back";
 /// The folder for the two sides whose responses are compared.
 pub const SIDES: &str = "sides";
 /// The empty folder in which the file system of the sandbox is put together.

@@ -69,12 +69,6 @@ impl ServerBinary {
         let same = |pin: &Pin| (pin.product, pin.version) == (self.product, self.version.as_str());
         OFFICIAL.iter().any(|pin| same(pin) && pin.platform == platform && pin.sha256 == self.sha256)
     }
-
-    /// The former name of [`ServerBinary::is_official`].
-    #[deprecated = "use `is_official`"]
-    pub fn is_pinned(&self) -> bool {
-        self.is_official()
-    }
 }
 
 /// Where the binary comes from.

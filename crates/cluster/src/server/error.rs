@@ -39,10 +39,6 @@ pub enum ServerError {
         on_path_version: Option<String>,
     },
 
-    #[deprecated = "every version has a source now; `Release` and `NoSuchDownload` say why it failed"]
-    #[error("{product} {version} cannot be downloaded{}", on_path(on_path_version))]
-    NoPackage { product: Product, version: String, on_path_version: Option<String> },
-
     #[error(
         "there is no `{}` on PATH; install it, or take a version with `{product}@VERSION`, which is downloaded, \
          or a binary with `{product}=/path/to/{}`", product.binary(), product.binary()

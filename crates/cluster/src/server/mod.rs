@@ -38,7 +38,3 @@ pub use provision::{at_hand, on_path, provision, provision_from};
 pub use release_error::ReleaseError;
 pub use source::is_from_release;
 pub use vaultquake_model::Product;
-
-/// The free space that a download of OpenBao needs.
-#[deprecated = "use `needed_mib`, which also knows Vault"]
-pub const NEEDED_MIB: u64 = 400;

@@ -38,7 +38,6 @@ mod transit_kms;
 
 pub use audit_collector::{Collector, CollectorError};
 pub use aws_kms::{AWS_KEY, AwsKms, KmsError, find_kms};
-#[doc(hidden)]
 pub use key_loss::{OpeningAttempt, lose_seal_key};
 pub use kms_front::{KmsFront, aws_key_identity};
 pub use postgres::data_dir::remove_left;

@@ -193,7 +193,6 @@ impl Prometheus {
         Self::start_with(program, private, watched, &RuleExtras::default()).await
     }
 
-    #[doc(hidden)]
     pub async fn start_with(
         program: &Path,
         private: &Path,
@@ -213,7 +212,6 @@ impl Prometheus {
     }
 
     /// Does not wait for anything.
-    #[doc(hidden)]
     pub fn spawn(
         program: &Path,
         private: &Path,
@@ -242,7 +240,6 @@ impl Prometheus {
     }
 
     /// Waits until every target has been up, or until the others are seen to stay down.
-    #[doc(hidden)]
     pub async fn first_scrapes(&mut self, is_patient: bool) -> Result<Vec<Target>, PrometheusError> {
         let began = Instant::now();
         let mut were_up = std::collections::BTreeSet::new();
@@ -283,7 +280,6 @@ impl Prometheus {
     }
 
     /// Prometheus' own words, if it has ended because of its configuration.
-    #[doc(hidden)]
     pub fn refusal(&self) -> Option<String> {
         let log = fs::read_to_string(self.folder.join("log")).ok()?;
         let (_, words) =
@@ -293,7 +289,6 @@ impl Prometheus {
         Some(message.replace("\n  line 1:", ""))
     }
 
-    #[doc(hidden)]
     pub async fn targets(&self) -> Result<Vec<Target>, PrometheusError> {
         let data = self.request("targets?state=active").await?;
         let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
@@ -313,7 +308,6 @@ impl Prometheus {
     }
 
     /// Makes this node the target of the discoveries that find only the leader.
-    #[doc(hidden)]
     pub fn follow(&self, leader: Option<usize>) -> Result<(), PrometheusError> {
         self.scraping.of_leader.iter().enumerate().try_for_each(|(index, groups)| {
             let text = json!(leader.and_then(|leader| groups.get(leader)).as_slice()).to_string();
@@ -323,7 +317,6 @@ impl Prometheus {
     }
 
     /// Whether the expression has a result now.
-    #[doc(hidden)]
     pub async fn holds(&self, expr: &str) -> Result<bool, PrometheusError> {
         let data = self.request(&format!("query?query={}", encoded(expr))).await?;
         Ok(data["result"].as_array().is_some_and(|series| !series.is_empty()))
@@ -364,14 +357,12 @@ impl Prometheus {
     }
 
     /// Whether any series has matched this selector so far.
-    #[doc(hidden)]
     pub async fn has_series(&self, selector: &str) -> Result<bool, PrometheusError> {
         let data = self.request(&format!("series?match[]={}", encoded(selector))).await?;
         Ok(data.as_array().is_some_and(|series| !series.is_empty()))
     }
 
     /// Scrapes these nodes too. The list replaces that of an earlier call.
-    #[doc(hidden)]
     pub fn also_scrape(&self, nodes: &[(String, String)], labels: &Labels) -> Result<(), PrometheusError> {
         let text = json!(groups(nodes, labels)).to_string();
         put_whole(&self.folder.join(JOINED), text.as_bytes(), 0o600).map_err(failed("add a node"))

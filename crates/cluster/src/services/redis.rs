@@ -17,7 +17,6 @@ pub enum RedisError {
 }
 
 impl RedisError {
-    #[doc(hidden)]
     pub fn failed(doing: &str, reason: impl fmt::Display) -> Self {
         Self::Failed(format!("cannot {doing}: {reason}"))
     }

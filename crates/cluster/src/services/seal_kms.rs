@@ -55,7 +55,6 @@ impl SealKms {
     }
 
     /// The same for a known server, with a storage that needs no election. `private` is an absolute path.
-    #[doc(hidden)]
     pub async fn transit_of(server: &Server, binary: &Path, private: &Path) -> Done<Self> {
         // The release that dropped the seals of clouds also dropped `file`.
         let storage = if server.lacks_cloud_seals() { "pebbledb" } else { "file" };
@@ -106,7 +105,6 @@ impl SealKms {
     }
 
     /// Does the same also for a second cluster, whose way to it no fault closes.
-    #[doc(hidden)]
     pub fn open_for_cluster_at(&self, host: Ipv4Addr) -> Done<()> {
         let Some(first) = self.front.get() else { return self.open_at(host) };
         if first.listen.ip() == host {
@@ -127,20 +125,17 @@ impl SealKms {
     }
 
     /// Serves the seals in a user's own files.
-    #[doc(hidden)]
     pub fn front_for_hosts(&self) -> Done<KmsFront> {
         let transit = self.sealable()?.client_at(self.front()?.listen).map_err(failed)?;
         Ok(KmsFront::new(transit, self.short_token.clone()))
     }
 
     /// Tells the seals on hosts its TTL from their start, so that they renew in time.
-    #[doc(hidden)]
     pub fn announce_token(&self, kind: SealToken) {
         self.short_token.kind.get_or_init(|| kind);
     }
 
     /// From now on their requests have the announced token, if there is one.
-    #[doc(hidden)]
     pub async fn issue_announced_token(&self) -> Done<()> {
         if let Some(kind) = self.short_token.kind.get() {
             let token = self.sealable()?.create_short_token(*kind).await?;
@@ -160,7 +155,6 @@ impl SealKms {
 
     /// Refuses to decrypt, so that `node` starts and stays sealed. Without any KMS it would exit. Nodes that
     /// are unsealed go on, because they have their key.
-    #[doc(hidden)]
     pub async fn keep_sealed(&self, node: &NodeId) -> Done<()> {
         let mut nodes = self.kept_sealed.lock().await;
         self.sealable()?.allow(&["encrypt"]).await?;
@@ -169,7 +163,6 @@ impl SealKms {
     }
 
     /// Decrypts again, unless another node is kept sealed.
-    #[doc(hidden)]
     pub async fn let_unseal(&self, node: &NodeId) -> Done<()> {
         let mut nodes = self.kept_sealed.lock().await;
         if nodes.remove(node) && nodes.is_empty() {
@@ -180,14 +173,8 @@ impl SealKms {
     }
 
     /// Whether [`Self::keep_sealed`] works.
-    #[doc(hidden)]
     pub fn can_keep_sealed(&self) -> bool {
         self.sealable().is_ok()
-    }
-
-    #[deprecated = "use `available_for`"]
-    pub fn there_for(&self) -> Option<Duration> {
-        self.available_for()
     }
 
     /// Makes the KMS refuse connections. A server is killed with SIGKILL. For the program, which would lose

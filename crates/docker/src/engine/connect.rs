@@ -103,7 +103,6 @@ impl Engine {
         Ok(Self { api, address, features, info })
     }
 
-    #[doc(hidden)]
     pub async fn responds(&self) -> bool {
         matches!(tokio::time::timeout(RESPONDS_WITHIN, self.api.ping()).await, Ok(Ok(_)))
     }

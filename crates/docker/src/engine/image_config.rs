@@ -65,7 +65,6 @@ impl ImageConfig {
 }
 
 impl Engine {
-    #[doc(hidden)]
     pub async fn image_config(&self, image: &str) -> Result<ImageConfig, DockerError> {
         let inspected = self.api.inspect_image(image, None::<InspectImageOptions>).await;
         let config =

@@ -27,7 +27,6 @@ pub struct RunnerContainer {
 
 impl Engine {
     /// Removing the owner's run also removes what the runner has created.
-    #[doc(hidden)]
     pub async fn start_runner(
         &self,
         owner: &Owner,

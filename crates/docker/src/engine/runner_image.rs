@@ -63,7 +63,6 @@ fn name_in_image(path: &Path) -> String {
 
 impl Engine {
     /// Loads the image unless the engine has it, and returns its id.
-    #[doc(hidden)]
     pub async fn runner_image(&self, mut files: RunnerFiles, say: &dyn Fn(&str)) -> Result<String> {
         let binary = own_program()?;
         files.add_libraries_of(&binary)?;

@@ -18,7 +18,7 @@ pub struct AttachInitOptions {
     pub token_file: Option<PathBuf>,
     /// File with the unseal keys, such as the saved output of `operator init`; they unseal nodes that a fault
     /// restarts
-    #[arg(value_parser = path_parser(), long = "keys", alias = "unseal-keys-file", value_name = "FILE")]
+    #[arg(value_parser = path_parser(), long = "keys", value_name = "FILE")]
     pub unseal_keys_file: Option<PathBuf>,
     /// Add hooks that log in to the nodes' hosts as this user with SSH and use systemd
     #[arg(long, value_name = "NAME", conflicts_with = "docker")]

@@ -41,9 +41,6 @@ pub struct KubeOptions {
     /// File with a token for the cluster
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub token_file: Option<PathBuf>,
-    /// The older spelling of `--keys`
-    #[arg(value_parser = path_parser(), long, hide = true, value_name = "FILE")]
-    pub unseal_keys_file: Option<PathBuf>,
     /// CA certificate that signed the servers' certificates [default: found in their pods]
     #[arg(value_parser = path_parser(), long, value_name = "FILE")]
     pub ca_cert: Option<PathBuf>,

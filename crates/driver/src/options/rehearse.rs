@@ -98,7 +98,7 @@ pub struct RehearseOptions {
     pub copy: CopyOptions,
     /// Server that your cluster runs now: PRODUCT@VERSION, PRODUCT for the program on PATH, or
     /// PRODUCT=/path/to/binary
-    #[arg(long, value_name = "SERVER", alias = "server", required_unless_present_any = ["like", "ready"])]
+    #[arg(long, value_name = "SERVER", required_unless_present_any = ["like", "ready"])]
     pub from: Option<String>,
     /// Start the nodes with your own server configuration: a file or a folder, as for the server's `-config`.
     /// May be repeated

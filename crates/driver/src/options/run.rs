@@ -50,7 +50,7 @@ pub struct RunOptions {
     pub copy: CopyOptions,
     /// For --snapshot: audit log of your cluster, or a folder of them. Its requests are sent beside the
     /// scenario's load
-    #[arg(value_parser = path_parser(), long = "audit-log", alias = "traffic", value_name = "LOG")]
+    #[arg(value_parser = path_parser(), long = "audit-log", value_name = "LOG")]
     pub traffic: Vec<PathBuf>,
     /// For --audit-log: 2 sends the requests of a minute in 30 s [default: 1]
     #[arg(value_parser = super::parse_speed, long, value_name = "FACTOR")]

@@ -15,11 +15,6 @@ impl Facts<'_> {
         shared_cores(self.run)
     }
 
-    /// The same, if there are so few cores that the nodes and the load wait for each other.
-    pub fn too_few_cores(&self) -> Option<u32> {
-        self.shared_cores().filter(|cores| *cores as usize <= self.nodes())
-    }
-
     /// Whether other processes used enough CPU time in this time to be the reason for a missed latency.
     pub fn others_can_delay(&self, start_ms: f64, end_ms: f64) -> bool {
         self.shared_cores().is_some() && others_cores(self.run, start_ms, end_ms) > OTHERS_CORES_MAX

@@ -40,7 +40,6 @@ mod network_faults;
 mod outages;
 mod overload;
 mod phases;
-mod places;
 mod pod_starts;
 #[cfg(test)]
 pub(crate) mod pod_testing;
@@ -216,12 +215,6 @@ impl<'a> Facts<'a> {
         (facts.outages, facts.stages) = rayon::join(|| outages::outages(&facts), || ramp::stages(&facts));
         (facts.failovers, facts.route_recoveries) = failovers::failovers(&facts, &facts.outages);
         facts
-    }
-
-    /// Replaces the measured redundancy, with and without dead voters.
-    pub fn set_redundancy(&mut self, redundancy: Redundancy) {
-        self.settled = redundancy.clone();
-        self.redundancy = redundancy;
     }
 
     pub(crate) fn history(&self) -> &History {

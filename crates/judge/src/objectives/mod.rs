@@ -51,8 +51,8 @@ pub use takeover::{TakeoverTimes, takeover_times};
 use crate::facts::Facts;
 use measurement::Judged;
 use vaultquake_model::{
-    BackendKind, Bound, Comparison, InvariantId, Objective, ObjectiveId, ObjectiveRow, RoutedObjective,
-    Scenario, ServiceLevel, Unit, Verdict, Workload, is_exercised, needs_the_whole_machine, only_with_raft,
+    Bound, Comparison, InvariantId, Objective, ObjectiveId, ObjectiveRow, RoutedObjective, ServiceLevel,
+    Unit, Verdict, Workload, is_exercised, needs_the_whole_machine, only_with_raft,
 };
 
 /// The knee of a ramp has no limit. It only has to be found.
@@ -190,11 +190,6 @@ fn measure(facts: &Facts, id: ObjectiveId, bound: Bound, promise: &Promise, lost
         | ObjectiveId::Resources
         | ObjectiveId::Metrics => Measurement::unknown(id.criterion().tested_by()).into(),
     }
-}
-
-/// Whether a run of the scenario on the backend with this name should produce data for an objective.
-pub fn exercises(scenario: &Scenario, backend: &str, id: &str) -> bool {
-    is_exercised(scenario, BackendKind::from_name(backend), id)
 }
 
 /// Latency and throughput get no verdict if they measure more than the cluster.

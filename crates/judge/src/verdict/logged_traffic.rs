@@ -78,7 +78,7 @@ pub(super) fn row(facts: &Facts) -> Option<ObjectiveRow> {
     let measured = Some(percent(sent.min(playable), share.requests));
     let verdict = if too_little(facts).is_none() { Verdict::Pass } else { Verdict::Inconclusive };
     let figure = Measurement { measured, interval: None, samples: share.requests, verdict, note };
-    Some(informative_row(TRAFFIC_ROW, "--traffic", Unit::Percent, figure))
+    Some(informative_row(TRAFFIC_ROW, "--audit-log", Unit::Percent, figure))
 }
 
 #[cfg(test)]

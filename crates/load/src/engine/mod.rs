@@ -152,7 +152,6 @@ impl LoadEngine {
 
     /// Keeps the load from piling up anything in memory or on the server. `private` is a folder for secrets.
     /// Returns a copy of each operation that is recorded from now on.
-    #[doc(hidden)]
     pub fn begin_long_run(&self, private: &Path) -> io::Result<mpsc::Receiver<Operation>> {
         self.ciphertexts.keep_older_ones_in(private.join("ciphertexts.jsonl"))?;
         self.certificates.write_older_ones_to(self.journal.clone());
@@ -167,7 +166,6 @@ impl LoadEngine {
     }
 
     /// Records a wrong response to the request with which a load was tried before its start.
-    #[doc(hidden)]
     pub fn record_wrong_trial(&self, op: Workload, load: usize, node: &NodeId, content: ForeignContent) {
         self.checks.record(op, load.try_into().ok(), Some(node), content);
     }
@@ -179,7 +177,6 @@ impl LoadEngine {
     }
 
     /// Gives a load its own client for each node. Must come before the start.
-    #[doc(hidden)]
     pub fn set_clients(&self, load: usize, clients: Vec<Arc<LoadClient>>) {
         self.own_clients.lock().unwrap().insert(load, clients);
     }
@@ -234,11 +231,6 @@ impl LoadEngine {
             }
         }
         missing
-    }
-
-    #[deprecated = "use `seed_ciphertexts_and_certs`"]
-    pub async fn seed_stock(&self, plan: &LoadPlan, leader: usize) -> usize {
-        self.seed_ciphertexts_and_certs(plan, leader).await
     }
 
     fn works(&self, plan: &LoadPlan) -> WorkloadFactory {

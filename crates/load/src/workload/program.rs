@@ -115,11 +115,6 @@ impl ProgramPlan {
         }
     }
 
-    #[deprecated = "use `set_client_env`"]
-    pub fn equip(&self, command: &mut Command, url: &str, token: &str) {
-        self.set_client_env(command, url, token)
-    }
-
     /// New content for one of the programs' secrets.
     fn secret(&self, keys: &Keyspace, number: u32) -> serde_json::Value {
         let value = keys.fresh_value();

@@ -69,14 +69,6 @@ services:
     Ok(file)
 }
 
-/// Writes the Compose file, node configurations and certificates into `out`.
-///
-/// # Errors
-/// The folder already contains a cluster's files, or a file cannot be written.
-pub fn write_cluster(blueprint: &Blueprint, image: &str, out: &Path) -> Result<(), ComposeError> {
-    write_cluster_at(blueprint, image, FIRST_PORT, out)
-}
-
 /// Like [`write_cluster`], with the ports of [`render_at`].
 ///
 /// # Errors

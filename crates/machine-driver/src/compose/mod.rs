@@ -13,7 +13,7 @@ mod files;
 mod ports;
 
 pub use bootstrap::{Bootstrapped, bootstrap};
-pub use files::{HELPERS, render, render_at, write_cluster, write_cluster_at, write_helpers};
+pub use files::{HELPERS, render, render_at, write_cluster_at, write_helpers};
 pub use ports::taken_ports;
 
 use std::io;

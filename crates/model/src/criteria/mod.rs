@@ -21,31 +21,8 @@ use crate::{
     Phase, Scenario, ServiceLevel, Unit, Workload,
 };
 
-/// The ids and meanings of the first entries of an enum.
-macro_rules! first_of {
-    ($ids:ident, $count:literal) => {{
-        let mut table = [("", ""); $count];
-        let mut index = 0;
-        while index < $count {
-            let criterion = $ids::ALL[index].criterion();
-            table[index] = (criterion.id, criterion.meaning);
-            index += 1;
-        }
-        table
-    }};
-}
-
-/// Objectives with what is measured for each. The length is part of the type, so newer ones are only in
-/// [`ObjectiveId::ALL`].
-pub const OBJECTIVE_IDS: [(&str, &str); 35] = first_of!(ObjectiveId, 35);
-
-/// Invariants with what each says. The length is part of the type, so newer ones are only in
-/// [`InvariantId::ALL`].
-pub const INVARIANT_IDS: [(&str, &str); 26] = first_of!(InvariantId, 26);
-
-/// Objectives that need the whole machine for the run. Percentiles that people name themselves need it too:
-/// see [`needs_the_whole_machine`].
-pub const LATENCY_OBJECTIVES: [&str; 7] = [
+/// Objectives that need the whole machine for the run. Percentiles that people name themselves need it too.
+const LATENCY_OBJECTIVES: [&str; 7] = [
     ObjectiveId::ReadP50.name(),
     ObjectiveId::ReadP99.name(),
     ObjectiveId::WriteP99.name(),

@@ -87,14 +87,12 @@ pub struct Server {
 
 impl Server {
     /// OpenBao 2.7 moved the seals of cloud providers into plugins.
-    #[doc(hidden)]
     pub fn lacks_cloud_seals(&self) -> bool {
         self.product == Product::OpenBao.name()
             && Version::parse(&self.version).is_some_and(|it| it.series() >= (2, 7))
     }
 
     /// Only Vault Enterprise and OpenBao 2.2 or newer let a node join without a vote.
-    #[doc(hidden)]
     pub fn lacks_non_voters(&self) -> bool {
         if self.is_vault() {
             crate::enterprise_edition(&self.version).is_none()
@@ -247,7 +245,6 @@ impl KnownFinding {
     }
 
     /// Each product and version that the entry names.
-    #[doc(hidden)]
     pub fn releases(&self) -> impl Iterator<Item = (&str, &str)> {
         self.versions.iter().map(|version| (self.server.as_str(), version.as_str()))
     }

@@ -157,7 +157,6 @@ impl LinkFault {
     }
 
     /// The same where `non_voters` count for no majority.
-    #[doc(hidden)]
     pub fn without_quorum_beside(
         &self,
         non_voters: &[NodeId],
@@ -195,7 +194,6 @@ impl LinkFault {
     }
 
     /// The same where `non_voters` count for no majority.
-    #[doc(hidden)]
     pub fn unavailable_nodes_beside(
         &self,
         non_voters: &[NodeId],
@@ -204,11 +202,6 @@ impl LinkFault {
     ) -> BTreeSet<NodeId> {
         &(&self.without_quorum_beside(non_voters, all, hit) | &self.unreachable(hit))
             | &self.without_storage(hit)
-    }
-
-    #[deprecated = "use `unavailable_nodes`"]
-    pub fn takes_out(&self, all: &[NodeId], hit: &[NodeId]) -> BTreeSet<NodeId> {
-        self.unavailable_nodes(all, hit)
     }
 }
 

@@ -46,12 +46,7 @@ macro_rules! kinds {
 
         impl FaultKind {
             pub const CATALOGUE: &[FaultKind] = &[$(FaultKind::$kind,)*];
-            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer faults"]
-            pub const VARIANTS: [FaultKind; 37] = *Self::CATALOGUE.first_chunk().unwrap();
-            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer faults"]
-            pub const ALL: [FaultKind; 35] = *Self::CATALOGUE.first_chunk().unwrap();
 
-            #[doc(hidden)]
             pub fn breaks(self) -> &'static [Breakage] {
                 self.descriptor().breaks
             }
@@ -172,11 +167,6 @@ impl FaultKind {
         matches!(self.descriptor().effect, Effect::Credentials | Effect::Keys | Effect::Unnoticed)
     }
 
-    #[deprecated = "use `is_non_disruptive`"]
-    pub fn disturbs_nobody(self) -> bool {
-        self.is_non_disruptive()
-    }
-
     /// Whether the fault replaces keys or the root token.
     pub fn replaces_keys(self) -> bool {
         self.descriptor().effect == Effect::Keys
@@ -195,11 +185,6 @@ impl FaultKind {
     /// Whether the nodes only become slow or refuse requests, so that no other node has to take over.
     pub fn is_degradation(self) -> bool {
         self.descriptor().effect == Effect::Hampers
-    }
-
-    #[deprecated = "use `is_degradation`"]
-    pub fn only_hampers(self) -> bool {
-        self.is_degradation()
     }
 
     /// Whether the fault concerns the network and leaves every process alone.

@@ -74,11 +74,6 @@ impl Target {
         )
     }
 
-    #[deprecated = "use `is_external_service`"]
-    pub fn is_beside(&self) -> bool {
-        self.is_external_service()
-    }
-
     /// The words that a list of targets may contain beside node names.
     pub const LISTED: [&'static str; 2] = ["leader", "follower"];
 

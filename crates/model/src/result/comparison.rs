@@ -82,11 +82,6 @@ impl FigureComparison {
         let values = [self.a.min, self.a.max, self.b.min, self.b.max];
         values.iter().all(|value| *value == values[0])
     }
-
-    #[deprecated = "use `is_constant`"]
-    pub fn is_still(&self) -> bool {
-        self.is_constant()
-    }
 }
 
 /// One scenario that is in both sets.
@@ -132,18 +127,6 @@ impl RunComparison {
             it.verdicts.each_ref().map(|set| set.contains(&Verdict::Fail)) == [false, true]
         };
         self.scenarios.iter().filter(is_new).map(|it| it.scenario.as_str())
-    }
-
-    /// Whether at least one metric had enough runs.
-    pub fn has_enough_runs(&self) -> bool {
-        let is_decided =
-            |figure: &FigureComparison| !matches!(figure.change, Change::TooFewRuns | Change::NotCounted);
-        self.scenarios.iter().any(|scenario| scenario.figures.iter().any(is_decided))
-    }
-
-    #[deprecated = "use `has_enough_runs`"]
-    pub fn tells_something(&self) -> bool {
-        self.has_enough_runs()
     }
 }
 

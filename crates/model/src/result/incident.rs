@@ -91,7 +91,6 @@ impl Incident {
 
 impl RunResult {
     /// `None` if no alerts were watched, and in older results.
-    #[doc(hidden)]
     pub fn alert_coverage(&self) -> Option<&AlertCoverage> {
         self.invariants.iter().find_map(|row| row.metrics.as_ref()?.alerts.as_deref())
     }

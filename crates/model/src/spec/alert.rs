@@ -135,16 +135,3 @@ pub struct AlertRow {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub missing_metrics: Vec<String>,
 }
-
-/// The server's metrics in an expression.
-#[deprecated = "it finds only names that begin with `vault_`; read `AlertRow::missing_metrics`"]
-pub fn metrics_of(expr: &str) -> Vec<String> {
-    let mut names: Vec<String> = expr
-        .split(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != ':')
-        .filter(|word| word.starts_with("vault_"))
-        .map(str::to_owned)
-        .collect();
-    names.sort();
-    names.dedup();
-    names
-}

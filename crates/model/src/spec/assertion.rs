@@ -202,11 +202,6 @@ impl Assertion {
             (_, errors) => format!("{status} ({})", errors.join("; ")),
         }
     }
-
-    #[deprecated = "use `describe_actual`"]
-    pub fn what_came(&self, response: &NodeAnswered) -> String {
-        self.describe_actual(response)
-    }
 }
 
 /// The response of one node to an expectation of the scenario's own.

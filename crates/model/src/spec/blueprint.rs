@@ -59,7 +59,6 @@ impl SealKind {
     }
 
     /// `None` for the original seal.
-    #[doc(hidden)]
     pub fn of_target(target: crate::TargetSeal) -> Option<Self> {
         Self::ALL.into_iter().find(|kind| kind.name() == target.name())
     }

@@ -2,13 +2,11 @@
 
 use crate::{Deployment, Deviation, Objective, Scenario};
 
-#[doc(hidden)]
 impl Objective {
     /// The source of a limit that the user has not promised.
     pub const DEFAULT_SOURCE: &'static str = "the scenario's default";
 }
 
-#[doc(hidden)]
 impl Scenario {
     /// Call it after the scenario has got a configuration, a snapshot or rules.
     pub fn note_own_files(&mut self) {

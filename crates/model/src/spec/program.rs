@@ -37,7 +37,6 @@ impl Program {
     }
 
     /// The image that an application names in place of a program, as `image:REF`.
-    #[doc(hidden)]
     pub fn image(&self) -> Option<&str> {
         self.command.first()?.strip_prefix("image:")
     }

@@ -51,9 +51,6 @@ impl Quorum {
 }
 
 impl RandomFaults {
-    #[deprecated = "use `POSSIBLE`; this list keeps its length, and so lacks newer faults"]
-    pub const KINDS: [FaultKind; 13] = *Self::POSSIBLE.first_chunk().unwrap();
-
     /// The kinds that can be drawn.
     pub const POSSIBLE: &[FaultKind] = &[
         FaultKind::Kill,

@@ -29,7 +29,6 @@ impl Route {
     /// through it too.
     pub const BALANCER: &'static str = "balancer";
 
-    #[doc(hidden)]
     pub fn balancer() -> Self {
         Self::Service(Self::BALANCER.to_owned())
     }

@@ -54,7 +54,6 @@ impl RuleExtras {
     }
 
     /// Whether all metrics of an expression come from other exporters, so that no run can give it data.
-    #[doc(hidden)]
     pub fn reads_only_other_exporters(&self, expr: &str) -> bool {
         let mut scraped = self.selectors_behind(expr);
         scraped.retain(|selector| !self.is_derived(&selector.metric));

@@ -133,11 +133,6 @@ impl Scenario {
         path.applications.iter().map(|application| &*application.id).chain(clients)
     }
 
-    /// Whether a KMS keeps the key of the cluster's seal.
-    pub fn uses_a_kms(&self) -> bool {
-        self.blueprint.seal.kind.has_a_kms()
-    }
-
     pub fn has_fault(&self, kind: FaultKind) -> bool {
         self.timeline.iter().any(|step| step.fault == kind)
     }
@@ -222,7 +217,6 @@ impl Scenario {
     }
 
     /// The type of the user's seal, where a stand-in runs for it, and otherwise that of the seal that runs.
-    #[doc(hidden)]
     pub fn seal_name(&self) -> &str {
         let kind = self.blueprint.seal.kind;
         self.deployment.config.as_ref().map_or(kind.name(), |config| config.name_of_seal(kind))

@@ -2,7 +2,6 @@
 
 use crate::{NodeId, Scenario, describe_nodes};
 
-#[doc(hidden)]
 impl Scenario {
     pub fn non_voters(&self) -> &[NodeId] {
         &self.deployment.membership.non_voters

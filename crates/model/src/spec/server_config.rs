@@ -105,7 +105,6 @@ impl ServerConfig {
     }
 
     /// The type of its seal if `running` stands in for it, and otherwise that of `running`.
-    #[doc(hidden)]
     pub fn name_of_seal(&self, running: SealKind) -> &str {
         match &self.seal {
             Some(name) if running == self.seal_kind() => name,

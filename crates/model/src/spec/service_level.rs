@@ -142,7 +142,7 @@ impl fmt::Display for ServiceLevel {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::{OBJECTIVE_IDS, needs_the_whole_machine};
+    use crate::{ObjectiveId, needs_the_whole_machine};
 
     #[test]
     fn an_id_names_an_operation_a_route_a_phase_and_a_figure() {
@@ -221,7 +221,7 @@ mod tests {
             assert_eq!(ServiceLevel::of(id), None, "{id}");
         }
         let levels: Vec<_> =
-            OBJECTIVE_IDS.iter().map(|(id, _)| *id).filter(|id| ServiceLevel::of(id).is_some()).collect();
+            ObjectiveId::ALL.iter().map(|id| id.name()).filter(|id| ServiceLevel::of(id).is_some()).collect();
         assert_eq!(levels, ["read.p50", "read.p99", "write.p99"]);
     }
 

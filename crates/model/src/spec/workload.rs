@@ -17,10 +17,6 @@ macro_rules! workloads {
 
         impl Workload {
             pub const CATALOGUE: &[Workload] = &[$(Workload::$workload,)*];
-            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer workloads"]
-            pub const VARIANTS: [Workload; 31] = *Self::CATALOGUE.first_chunk().unwrap();
-            #[deprecated = "use `CATALOGUE`; this list keeps its length, and so lacks newer workloads"]
-            pub const ALL: [Workload; 21] = *Self::CATALOGUE.first_chunk().unwrap();
 
             #[inline]
             pub fn name(self) -> &'static str {

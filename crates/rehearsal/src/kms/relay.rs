@@ -68,7 +68,6 @@ impl KmsRelay {
     }
 
     /// Also allows to decrypt with the key of AWS that has wrapped the snapshot's root key.
-    #[doc(hidden)]
     pub fn allow_key_of_snapshot(&self, key: &str) {
         self.shared.iter().for_each(|shared| drop(shared.key_of_snapshot.set(key.to_owned())));
     }

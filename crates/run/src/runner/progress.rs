@@ -12,7 +12,6 @@ pub trait Progress: vaultquake_cluster::bootstrap::Progress {
     fn note(&self, text: &str);
 
     /// Called about once a second in a long run.
-    #[doc(hidden)]
     fn status(&self, _status: &RunStatus) {}
 }
 

@@ -151,7 +151,6 @@ impl AttachCluster {
         self
     }
 
-    #[doc(hidden)]
     pub fn source(&self) -> AttachSource {
         self.file.source()
     }
@@ -219,12 +218,10 @@ impl AttachCluster {
     }
 
     /// The type of the storage, such as `consul`; `None` for Raft.
-    #[doc(hidden)]
     pub fn shared_storage(&self) -> Option<&str> {
         self.shared_storage.as_deref()
     }
 
-    #[doc(hidden)]
     pub fn found_health_source(&self, source: HealthSource) {
         let _ = self.health_source.set(source);
     }

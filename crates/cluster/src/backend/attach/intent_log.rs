@@ -192,12 +192,6 @@ impl IntentLog {
         self.lines.append(&Line::ActEnded { number })
     }
 
-    /// Records that all faults of the node have been undone.
-    #[deprecated = "use `undone`: a restart of the node heals none of the faults on its host"]
-    pub fn healed(&self, node: &NodeId) -> Result<(), RecordError> {
-        self.undone(node, |_| true)
-    }
-
     /// Records that these faults of the node have been undone.
     pub fn undone(&self, node: &NodeId, which: fn(OpenFault) -> bool) -> Result<(), RecordError> {
         let is_undone = |open: &OpenIntent| &open.intent.node == node && which(open.intent.fault);

@@ -150,25 +150,21 @@ impl ProcessCluster {
         })
     }
 
-    #[doc(hidden)]
     pub fn ca(&self) -> Option<Arc<RunCa>> {
         self.ca.clone()
     }
 
     /// For the changes that a node needs on a host. The cluster must have no proxies.
-    #[doc(hidden)]
     pub fn unstarted_node(&mut self, index: usize) -> Result<(&mut Node, &mut NodeFolder)> {
         Ok((&mut self.nodes[index], &mut Arc::get_mut(&mut self.slots).ok_or(HAS_PROXIES)?[index].folder))
     }
 
-    #[doc(hidden)]
     pub fn move_to_host(&mut self, index: usize, hosted: Arc<HostedNode>) -> Result<()> {
         Arc::get_mut(&mut self.slots).ok_or(HAS_PROXIES)?[index].hosted = Some(hosted);
         Ok(())
     }
 
     /// Starts a link agent on the host of each node.
-    #[doc(hidden)]
     pub async fn start_link_agents(&mut self) -> Result<&Controller, ClusterError> {
         let hosts = self.nodes.iter().filter_map(|node| Some((node.id.clone(), self.host(&node.id)?)));
         let hosts: Vec<_> = hosts.collect();
@@ -185,13 +181,11 @@ impl ProcessCluster {
     }
 
     /// Lets the cluster own the storage that the configuration of its nodes names.
-    #[doc(hidden)]
     pub fn stored_in(self, storage: Option<impl SharedStorage + 'static>) -> Self {
         Self { storage: storage.map(|storage| Box::new(storage) as _), ..self }
     }
 
     /// Lets the nodes migrate to these seals, to key shares, and back to the seal that they have now.
-    #[doc(hidden)]
     pub fn migrating_to(self, new: Vec<NewSeal>) -> io::Result<Self> {
         let configs = self
             .nodes
@@ -210,7 +204,6 @@ impl ProcessCluster {
 
     /// Sets a node's clock to the machine's plus `by_s` seconds. Like the clock of a host, it stays so when
     /// the node restarts.
-    #[doc(hidden)]
     pub fn set_clock(&self, node: &NodeId, by_s: i64) -> Result<(), ClusterError> {
         let (_, slot) = self.slot(node)?;
         let mut guard = slot.process.lock().unwrap();

@@ -139,13 +139,11 @@ impl Database {
     }
 
     /// Where a database that we started listens.
-    #[doc(hidden)]
     pub fn address(&self) -> SocketAddr {
         SocketAddr::from((Ipv4Addr::LOCALHOST, self.operator.get_ports()[0]))
     }
 
     /// The variables by which PostgreSQL's clients find a database that we started.
-    #[doc(hidden)]
     pub fn variables(&self) -> [(&'static str, String); 3] {
         let address = self.address();
         [

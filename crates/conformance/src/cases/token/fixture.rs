@@ -32,11 +32,6 @@ impl CaseContext {
     pub async fn minimal_policy(&self) -> Checked<String> {
         self.policy("poor", NOTHING).await
     }
-
-    #[deprecated = "use `minimal_policy`"]
-    pub async fn poor_policy(&self) -> Checked<String> {
-        self.minimal_policy().await
-    }
 }
 
 impl Holder {

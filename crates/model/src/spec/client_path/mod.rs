@@ -181,11 +181,7 @@ impl ClientSetup {
     }
 }
 
-impl RunningClient {
-    pub fn files_mut(&mut self) -> impl Iterator<Item = &mut ConfigFile> {
-        self.config.iter_mut().chain(self.setup.templates.values_mut()).chain(&mut self.setup.policies)
-    }
-}
+impl RunningClient {}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]

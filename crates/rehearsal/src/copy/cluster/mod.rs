@@ -119,7 +119,6 @@ impl CopiedCluster {
         }
     }
 
-    #[doc(hidden)]
     pub fn is_rehearsal(&self) -> bool {
         self.is_rehearsal
     }
@@ -163,7 +162,6 @@ impl CopiedCluster {
     }
 
     /// Resolves with the cause when the KMS keeps failing. Never, if there is none.
-    #[doc(hidden)]
     pub async fn kms_fails(&self) -> String {
         match &self.seal {
             Some(seal) => seal::keeps_failing(seal).await,
@@ -227,7 +225,6 @@ impl CopiedCluster {
     }
 
     /// Gives the nodes the seal of the copy, and its [guard](Self::guard).
-    #[doc(hidden)]
     pub fn confine(self: &Arc<Self>, nodes: ProcessCluster) -> Result<ProcessCluster> {
         if let Some(stanza) = self.seal_stanza() {
             nodes.configure(stanza).context("cannot write the seal")?;
@@ -259,7 +256,6 @@ impl CopiedCluster {
     }
 
     /// Only forms a cluster from the snapshot.
-    #[doc(hidden)]
     pub async fn form(
         &self,
         cluster: &dyn Cluster,
@@ -377,11 +373,6 @@ impl CopiedCluster {
             }
         }
         true
-    }
-
-    /// Whether the new version has led, so that the rollback can be tried.
-    pub fn was_upgraded(&self) -> bool {
-        self.record().after.is_some()
     }
 
     /// Searches the shareable files of the run for the keys and the token. Returns where the first one is.

@@ -1,4 +1,4 @@
-//! The copy as a cluster of one node: the restore, starts on copies of its store, and the rollback.
+//! The copy as a cluster of one node: the restore, and starts on copies of its store.
 
 use super::{CopiedCluster, cause_of, first_node, take, unless_ended};
 use crate::copy::key_shares::open_with_others;
@@ -25,9 +25,7 @@ use vaultquake_cluster::machine::{blocking, copy_below};
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Inventory, Scenario, Server, ServerTuning, bail};
-use vaultquake_rehearsal_model::{CopyStage, CopyStep, RollbackResult};
-
-const WAY_BACK_WITHIN: Duration = Duration::from_secs(5 * 60);
+use vaultquake_rehearsal_model::{CopyStage, RollbackResult};
 
 /// A cluster of one node, which holds its ports as long as it lives.
 pub struct SingleNode {
@@ -262,7 +260,6 @@ impl CopiedCluster {
     }
 
     /// Fails unless a cluster that was restored after the upgrade has every mount and secret of the copy.
-    #[doc(hidden)]
     pub async fn check_restored(&self, operator: &Client) -> Result<()> {
         self.unseal_namespaces(operator).await?;
         let found = collect::take(operator, &self.options).await?;
@@ -275,34 +272,5 @@ impl CopiedCluster {
             0 => Ok(()),
             count => bail!("{count} mounts, logins or secrets are missing, different or unreadable"),
         }
-    }
-
-    /// Starts the old version on another copy of the store, in a cluster of one node.
-    pub async fn try_way_back(&self, cluster: &dyn Cluster, progress: &dyn Progress) {
-        self.logs.lock().unwrap().begin(CopyStage::WayBack, cluster);
-        let began = Instant::now();
-        let way_back = match self.start_alone(cluster, self.way_back_within()).await {
-            // The store is open, whatever the inventory says.
-            Ok(operator) if operator.get("auth/token/lookup-self").await.is_ok() => {
-                self.opened(&operator).await
-            }
-            // The store is open, but the operator's token is not known in it.
-            Ok(_) => RollbackResult::Opened { inventory: None },
-            // The server was not even started.
-            Err(BootstrapError::Cluster(ClusterError::Failed(reason))) => {
-                progress.step(&format!("the downgrade was not tried: {reason}"), began.elapsed());
-                return;
-            }
-            Err(error) => RollbackResult::Refused { why: error.to_string() },
-        };
-        progress.step("start the old version on a copy of the upgraded store", began.elapsed());
-        self.record().way_back = way_back;
-    }
-
-    /// Several times as long as the old version has needed before.
-    fn way_back_within(&self) -> Duration {
-        let control = |step: &CopyStep| (step.stage == CopyStage::Control).then_some(step.back_ms?);
-        let slowest_ms = self.record().steps.iter().filter_map(control).fold(0.0, f64::max);
-        (Duration::from_secs(60) + 4 * Duration::from_secs_f64(slowest_ms / 1e3)).min(WAY_BACK_WITHIN)
     }
 }

@@ -1,13 +1,8 @@
-//! What was released must keep working: the files and saved runs of commit 6fb018e, and the library of 0e6e1ea and 88a5314c.
-//! The data next to this file shows what these commits accepted and returned, so it is never renewed. Starts no server. The
-//! command lines are tested in `src/cli/args`.
+//! Files that earlier versions wrote or accepted must still open: the scenarios and saved runs of format 1,
+//! which is that of commit 6fb018e. The data next to this file comes from that commit, so it is never renewed.
 
-mod api;
-mod api_of_5012fd55;
-mod exit_codes;
 mod files;
 mod runs;
-mod twins;
 
 use serde_json::Value;
 use std::fs::File;
@@ -18,9 +13,9 @@ use zip::ZipArchive;
 /// The fields with sentences for people, whose words may change.
 const SENTENCES: [&str; 3] = ["note", "reasons", "summary"];
 
-fn unpacked(archive: &str) -> TempDir {
+pub fn unpacked(archive: &str) -> TempDir {
     let folder = tempfile::tempdir().unwrap();
-    let file = File::open(Path::new("tests/quick/released").join(archive)).unwrap();
+    let file = File::open(Path::new("tests/quick/stored_files").join(archive)).unwrap();
     ZipArchive::new(file).unwrap().extract(folder.path()).unwrap();
     folder
 }

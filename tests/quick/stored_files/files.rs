@@ -1,11 +1,11 @@
-//! Files that users wrote for the released version: they load, and mean the same.
+//! Files that users wrote in format 1: they load, and mean the same.
 
 use super::{assert_kept, unpacked};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
-use vaultquake::scenario::{
+use vaultquake_scenario::{
     attach_file_from_text, blueprint_from_text, find_scenarios, load_known_findings, load_scenario,
     load_suite, schema,
 };
@@ -76,7 +76,7 @@ fn suites_understand_a_night() {
 
 #[test]
 fn attach_files_and_known_findings_keep_their_content() {
-    let path = Path::new("tests/quick/released/attach.yaml");
+    let path = Path::new("tests/quick/stored_files/attach.yaml");
     let text = fs::read_to_string(path).unwrap();
     let file = attach_file_from_text(path, &text).unwrap_or_else(|errors| panic!("{errors}"));
     let then: Value = serde_saphyr::from_str(&text).unwrap();
@@ -106,12 +106,13 @@ fn collect(schema: &Value, found: &mut BTreeSet<String>) {
     }
 }
 
-/// If you rename a key and keep the old name as an alias, remove the old name from `words.txt` and test it like `a_night`.
+/// If you rename a key and keep the old name as an alias, remove the old name from `words.txt`, and test it
+/// like `a_night`.
 #[test]
 fn every_key_and_word_still_exists() {
     let mut found = BTreeSet::new();
     collect(&schema(), &mut found);
-    let then = fs::read_to_string("tests/quick/released/words.txt").unwrap();
+    let then = fs::read_to_string("tests/quick/stored_files/words.txt").unwrap();
     let missing: Vec<&str> = then.lines().filter(|word| !found.contains(*word)).collect();
     assert!(missing.is_empty(), "{missing:?}");
 }

@@ -1,4 +1,4 @@
-//! Saved runs of the released version: they open, and have the same verdicts, rows and names.
+//! Saved runs of format 1: they open, and have the same verdicts, rows and names.
 
 use super::{assert_kept, unpacked};
 use serde::Serialize;
@@ -7,7 +7,7 @@ use serde_json::Value;
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use vaultquake::model::{Entry, Operation};
+use vaultquake_model::{Entry, Operation};
 
 /// Runs the program on a saved run, and returns its exit code.
 fn vaultquake(command: &str, run: &Path) -> Option<i32> {
@@ -34,14 +34,14 @@ fn saved_runs_are_judged_and_rendered_as_before() {
 
 /// Reads every line as a `T`, and writes it again.
 fn check_lines<T: DeserializeOwned + Serialize>(file: &str) {
-    for line in fs::read_to_string(Path::new("tests/quick/released").join(file)).unwrap().lines() {
+    for line in fs::read_to_string(Path::new("tests/quick/stored_files").join(file)).unwrap().lines() {
         let then: Value = serde_json::from_str(line).unwrap();
         let now: T = serde_json::from_str(line).unwrap_or_else(|error| panic!("{file}: {error}\n{line}"));
         assert_kept(&then, &serde_json::to_value(&now).unwrap(), file);
     }
 }
 
-/// The two files contain one line of each kind that the saved runs of the released version had.
+/// The two files contain one line of each kind that the saved runs of format 1 had.
 #[test]
 fn events_and_operations_keep_their_names() {
     check_lines::<Entry>("journal.jsonl");

@@ -1,7 +1,7 @@
-//! The exit codes of the released program.
+//! The exit codes that the manual documents.
 
-use vaultquake::cli::Exit;
 use vaultquake::model::Verdict;
+use vaultquake_driver::exit::Exit;
 
 #[test]
 fn exit_codes_keep_their_meaning() {
