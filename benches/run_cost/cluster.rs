@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use std::path::Path;
 use std::process::{Command, Stdio};
 use vaultquake_client::{Client, Endpoint, TlsMaterial};
-use vaultquake_machine_driver::up::{UpCluster, UpFolder, UpState};
+use vaultquake_machine::up::{UpCluster, UpFolder, UpState};
 use vaultquake_model::record::{SavedRun, find_run_folders, read_run};
 use vaultquake_model::{Event, Phase, RunResult};
 

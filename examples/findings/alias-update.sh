@@ -13,4 +13,4 @@ step_5() { request leader POST 'identity/alias/id/<<4.data.id>>' '{}'; }
 finding='same(at(5; ["status"]); 0)'
 steps=5 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -12,4 +12,4 @@ finding='lacks(at(2; ["certificate","text"]); "w*.beta.test")
     and same(at(2; ["status"]); 200)'
 steps=2 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

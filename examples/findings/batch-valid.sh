@@ -15,4 +15,4 @@ finding='differ(at(5; ["data","batch_results","0","valid"]); at(4; ["data","vali
     and same(at(5; ["status"]); 200)'
 steps=5 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

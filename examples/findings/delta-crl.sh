@@ -16,4 +16,4 @@ finding='same(at(3; ["warnings"]); null)
     and same(at(4; ["status"]); 200)'
 steps=4 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

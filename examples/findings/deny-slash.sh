@@ -22,4 +22,4 @@ finding='same(at(8; ["data"]); at(3; ["data"]))
     and same(at(8; ["status"]); 200)'
 steps=8 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -20,4 +20,4 @@ finding='same(at(2; ["status"]); 200)
     and same(at(7; ["status"]); 500)'
 steps=7 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -9,4 +9,4 @@ step_1() { request leader LIST 'sys/workflows/manage/alpha'; }
 finding='same(at(1; ["status"]); 0)'
 steps=1 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -16,4 +16,4 @@ finding='same(at(6; ["data","generate_lease"]); false)
     and same(at(5; ["status"]); 200)'
 steps=6 nodes=1 race=4 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

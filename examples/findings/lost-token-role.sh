@@ -16,4 +16,4 @@ finding='same(at(5; ["data","token_type"]); "default-service")
     and same(at(4; ["status"]); 204)'
 steps=6 nodes=1 race=3 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -23,4 +23,4 @@ finding='same(at(9; ["data","keys"]); [at(8; ["data","keys","0"])])
     and same(at(10; ["status"]); 200)'
 steps=10 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -15,4 +15,4 @@ finding='exceeds(at(4; ["certificate","path_length"]); 1)
     and same(at(4; ["status"]); 200)'
 steps=4 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

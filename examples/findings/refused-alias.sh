@@ -17,4 +17,4 @@ finding='differ(at(6; ["data","custom_metadata"]); at(4; ["data","custom_metadat
     and same(at(6; ["status"]); 200)'
 steps=6 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

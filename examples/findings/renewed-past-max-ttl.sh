@@ -13,4 +13,4 @@ finding='exceeds(at(3; ["auth","lease_duration"]); 7200)
     and same(at(3; ["status"]); 200)'
 steps=3 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -10,4 +10,4 @@ step_2() { request leader POST 'transit/restore/alpha' '{"backup":"e30="}'; }
 finding='same(at(2; ["status"]); 0)'
 steps=2 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

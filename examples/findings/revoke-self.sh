@@ -13,4 +13,4 @@ finding='same(at(3; ["status"]); 204)
     and same(at(3; ["status"]); 204)'
 steps=3 nodes=1 race=2 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

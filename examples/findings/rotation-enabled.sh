@@ -15,4 +15,4 @@ finding='same(at(2; ["warnings"]); null)
     and same(at(3; ["status"]); 200)'
 steps=3 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

@@ -15,4 +15,4 @@ finding='same(at(2; ["status"]); 500)
     and same(at(5; ["status"]); 200)'
 steps=5 nodes=2 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

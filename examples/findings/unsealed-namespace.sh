@@ -22,4 +22,4 @@ finding='differ(at(10; ["data","identity/"]); at(5; ["data","identity/"]))
     and same(at(10; ["status"]); 200)'
 steps=10 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

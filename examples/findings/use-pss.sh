@@ -16,4 +16,4 @@ finding='lacks(at(5; ["certificate","text"]); "rsassapss")
     and same(at(5; ["status"]); 200)'
 steps=5 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

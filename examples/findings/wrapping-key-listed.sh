@@ -11,4 +11,4 @@ step_3() { request leader LIST 'transit/keys'; }
 finding='same(at(3; ["data","keys","0"]); "import/")'
 steps=3 nodes=1 race=0 trailing_logs=10000
 
-. "$(dirname "$0")/../../crates/explore/src/reproduction/cluster.sh"
+. "$(dirname "$0")/../../crates/conform/src/explore/reproduction/cluster.sh"

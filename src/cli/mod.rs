@@ -11,6 +11,6 @@ mod tools;
 use std::process::ExitCode;
 
 pub fn main() -> ExitCode {
-    vaultquake_driver::tools::install(&tools::AllTools);
-    vaultquake_cli::main(commands::dispatch)
+    vaultquake_core::tools::install(&tools::AllTools);
+    vaultquake_core::cli::main(commands::dispatch)
 }

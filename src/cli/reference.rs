@@ -2,9 +2,9 @@
 //! `VAULTQUAKE_UPDATE_DOCS=1 cargo test --lib reference` renews it.
 
 use serde_json::Value;
-use vaultquake_cli::args::help;
-use vaultquake_cli::commands::scenarios::shipped;
-use vaultquake_configcheck::Code;
+use vaultquake_core::cli::args::help;
+use vaultquake_core::cli::commands::scenarios::shipped;
+use vaultquake_input::configcheck::Code;
 use vaultquake_model::{
     CheckOutcome, Criterion, Excuse, FaultKind, InvariantId, ObjectiveId, ViolationCode, Workload,
 };
@@ -131,7 +131,7 @@ fn excuses() -> String {
 
 fn rules() -> String {
     let section = |code: &Code| {
-        format!("\n### {}\n\n{}", code.name(), vaultquake_rules::rule(*code).help_as_markdown())
+        format!("\n### {}\n\n{}", code.name(), vaultquake_inspect::rules::rule(*code).help_as_markdown())
     };
     let groups = [
         ("Findings of check", Code::CONFIGURATION),

@@ -4,9 +4,9 @@ use std::fmt::Write;
 use vaultquake_cluster::server::{
     ProvisionOptions, ServerBinary, ServerError, ServerSpec, is_from_release, list, platform, provision,
 };
+use vaultquake_core::error::CommandError;
 use vaultquake_docker::engine::Image;
-use vaultquake_docker_driver::server_image::image_of;
-use vaultquake_driver::error::CommandError;
+use vaultquake_docker::server_image::image_of;
 
 /// The table of known and cached versions.
 pub fn list_table(options: &ProvisionOptions) -> String {

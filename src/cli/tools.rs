@@ -2,18 +2,18 @@
 
 use super::commands::kube;
 use std::sync::Arc;
-use vaultquake_conformance::config_service;
-use vaultquake_docker_driver::{runner_container, server_image};
-use vaultquake_driver::error::CommandError;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::interrupts::Interrupts;
-use vaultquake_driver::options::{RunOptions, ServerChoice};
-use vaultquake_driver::progress_output::Console;
-use vaultquake_driver::runtime::PendingRun;
-use vaultquake_driver::server_under_test::ServerUnderTest;
-use vaultquake_driver::tools::Tools;
-use vaultquake_driver::twin_of_run::TwinOfRun;
-use vaultquake_explore::Invariant;
+use vaultquake_conform::config_service;
+use vaultquake_conform::explore::Invariant;
+use vaultquake_core::error::CommandError;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::interrupts::Interrupts;
+use vaultquake_core::options::{RunOptions, ServerChoice};
+use vaultquake_core::progress_output::Console;
+use vaultquake_core::runtime::PendingRun;
+use vaultquake_core::server_under_test::ServerUnderTest;
+use vaultquake_core::tools::Tools;
+use vaultquake_core::twin_of_run::TwinOfRun;
+use vaultquake_docker::{runner_container, server_image};
 use vaultquake_run::runner::RunError;
 
 pub struct AllTools;
@@ -25,7 +25,7 @@ impl Tools for AllTools {
         terminal: &Arc<Console>,
         interrupts: &Arc<Interrupts>,
     ) -> Result<TwinOfRun, CommandError> {
-        vaultquake_rehearsal_driver::read_twin(options, terminal, interrupts)
+        vaultquake_rehearse::command::read_twin(options, terminal, interrupts)
     }
 
     fn server_in_containers(
@@ -49,7 +49,7 @@ impl Tools for AllTools {
     }
 
     fn case_ids(&self) -> Vec<&'static str> {
-        vaultquake_conformance::all().into_iter().chain(config_service::cases()).map(|case| case.id).collect()
+        vaultquake_conform::all().into_iter().chain(config_service::cases()).map(|case| case.id).collect()
     }
 
     fn invariant_names(&self) -> Vec<&'static str> {

@@ -7,7 +7,7 @@ use std::time::Instant;
 use vaultquake_client::{Client, Endpoint, TlsMaterial};
 use vaultquake_cluster::backend::attach::product_of;
 use vaultquake_cluster::bootstrap::Quiet;
-use vaultquake_conformance::{Case, Divergences, Limits, ServerUnderTest, SubjectChoice, matching};
+use vaultquake_conform::{Case, Divergences, Limits, ServerUnderTest, SubjectChoice, matching};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{ConformanceResult, Server, ServerConformance};
 use vaultquake_scenario::find_blueprint;
@@ -72,8 +72,7 @@ impl Conformance {
         let subject =
             ServerUnderTest::prepare(choice, server.clone(), &blueprint, postgres, &folder, &Quiet, never);
         let subject = Arc::new(subject.await.map_err(Error::new)?);
-        let cases =
-            vaultquake_conformance::run(&subject, &cases, &divergences, Limits::default(), &|_| {}).await;
+        let cases = vaultquake_conform::run(&subject, &cases, &divergences, Limits::default(), &|_| {}).await;
         subject.tear_down().await.map_err(Error::new)?;
 
         let servers = vec![ServerConformance { server, backend: subject.backend.clone(), cases }];
@@ -88,7 +87,7 @@ impl Conformance {
     }
 
     fn cases(&self) -> Result<Vec<Case>, Error> {
-        let mut cases = matching(vaultquake_conformance::all(), &self.only);
+        let mut cases = matching(vaultquake_conform::all(), &self.only);
         cases.retain(|case| !self.except.iter().any(|text| case.id.contains(text)));
         if cases.is_empty() {
             return Err(Error::new("no case is left; `vaultquake conform --list` lists their ids"));

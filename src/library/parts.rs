@@ -18,7 +18,7 @@ pub mod compare {
 /// Documented behaviour as test cases.
 pub mod conformance {
     pub use vaultquake_client::Endpoint;
-    pub use vaultquake_conformance::{Case, Divergences, Limits, ServerUnderTest, SubjectChoice, all, run};
+    pub use vaultquake_conform::{Case, Divergences, Limits, ServerUnderTest, SubjectChoice, all, run};
 }
 
 /// Scenarios, journals and results as plain data.
@@ -71,5 +71,5 @@ pub mod server {
 
 /// Starts the cluster of a blueprint, as `vaultquake up` does.
 pub mod up {
-    pub use vaultquake_machine_driver::up::{UpCluster, UpError, UpFolder, UpRequest, run, state_root};
+    pub use vaultquake_machine::up::{UpCluster, UpError, UpFolder, UpRequest, run, state_root};
 }

@@ -3,8 +3,8 @@
 use super::Error;
 use std::fmt;
 use std::path::{Path, PathBuf};
-use vaultquake_driver::file_records::FileRecords;
-use vaultquake_driver::write_reports::read_judged;
+use vaultquake_core::file_records::FileRecords;
+use vaultquake_core::write_reports::read_judged;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{ChartData, RunResult, Verdict, Violation};
 use vaultquake_report as report;

@@ -71,7 +71,7 @@ fn judged(file: &AttachFile, scenario: Scenario, folder: &RunFolder) -> Result<R
 fn second_run_adds_no_client(cluster: &Testbed) -> Result<(), Failed> {
     let root = |path: &str, body| request(&cluster.file, path, body);
     root("sys/internal/counters/config", Some(json!({ "enabled": "enable" })))?;
-    root("sys/policies/acl/runs", Some(json!({ "policy": vaultquake_driver::attach::POLICY })))?;
+    root("sys/policies/acl/runs", Some(json!({ "policy": vaultquake_core::attach::POLICY })))?;
     let token = root("auth/token/create", Some(json!({ "policies": ["runs"] })))?;
     let token = token["auth"]["client_token"].as_str().map(|token| HeaderText(token.to_owned()));
     let file = AttachFile { token, disposable: None, ..cluster.file.clone() };

@@ -2,7 +2,7 @@
 //! not come up, and an ignored option wherever the server warns of one. What no rule knows, the server
 //! refuses in the sandbox.
 
-#[path = "../../crates/configcheck/src/tests/cases.rs"]
+#[path = "../../crates/input/src/configcheck/tests/cases.rs"]
 mod cases;
 
 use crate::group::Group;

@@ -9,7 +9,7 @@ use std::thread::JoinHandle;
 use tempfile::TempDir;
 use vaultquake_cluster::bootstrap::Quiet;
 use vaultquake_cluster::services::{Database, Installation};
-use vaultquake_machine_driver::up::{UpFolder, UpRequest};
+use vaultquake_machine::up::{UpFolder, UpRequest};
 use vaultquake_model::error::Result;
 use vaultquake_model::{AttachFile, AttachPostgres, ServerTuning};
 use vaultquake_run::runner::{Stop, StopReason};
@@ -50,7 +50,7 @@ impl Testbed {
                 let ready = |_: &_| {
                     let _ = sender.lock().unwrap().send(());
                 };
-                let up = vaultquake_machine_driver::up::run(&request, &up, &Quiet, &ready, &stop);
+                let up = vaultquake_machine::up::run(&request, &up, &Quiet, &ready, &stop);
                 Ok(runtime()?.block_on(up)?)
             }
         });

@@ -1,11 +1,11 @@
-//! `check` as people and pipelines use it. The rules have their own tests, in `crates/configcheck`.
+//! `check` as people and pipelines use it. The rules have their own tests, in `crates/input/src/configcheck`.
 
 use crate::program::assert_exit;
 use serde_json::Value;
 use std::fs;
 use std::process::{Command, Output};
 
-const SOUND: &str = include_str!("../../crates/configcheck/src/tests/sound.hcl");
+const SOUND: &str = include_str!("../../crates/input/src/configcheck/tests/sound.hcl");
 
 fn check(content: impl AsRef<[u8]>, arguments: &[&str]) -> (Output, String) {
     let folder = tempfile::tempdir().unwrap();

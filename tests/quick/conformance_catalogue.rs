@@ -3,8 +3,8 @@
 use serde::Deserialize;
 use std::collections::BTreeSet;
 use std::error::Error;
-use vaultquake_conformance as conformance;
-use vaultquake_conformance::{Case, Divergences};
+use vaultquake_conform as conformance;
+use vaultquake_conform::{Case, Divergences};
 
 /// The cases about servers, and those about configuration services.
 fn all() -> Vec<Case> {

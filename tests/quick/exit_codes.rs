@@ -1,7 +1,7 @@
 //! The exit codes that the manual documents.
 
 use vaultquake::model::Verdict;
-use vaultquake_driver::exit::Exit;
+use vaultquake_core::exit::Exit;
 
 #[test]
 fn exit_codes_keep_their_meaning() {

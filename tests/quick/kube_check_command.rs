@@ -1,12 +1,12 @@
 //! `kube check` on a file, as people and pipelines use it. The rules have their own tests, in
-//! `crates/kubecheck`.
+//! `crates/inspect/src/kubecheck`.
 
 use crate::program::assert_exit;
 use serde_json::{Value, json};
 use std::fs;
 use std::process::{Command, Output};
 
-const SOUND: &str = include_str!("../../crates/kubecheck/src/testing/sound.yaml");
+const SOUND: &str = include_str!("../../crates/inspect/src/kubecheck/testing/sound.yaml");
 const VALUES: &str =
     "server:\n  updateStrategyType: RollingUpdate\n  ha:\n    raft:\n      config: |\n        a\n        b\n";
 

@@ -4,7 +4,7 @@
 use std::fs;
 use std::path::Path;
 use std::process::Command;
-use vaultquake_driver::load_scenarios::load_scenarios_with;
+use vaultquake_core::load_scenarios::load_scenarios_with;
 
 struct Ended {
     code: i32,
@@ -101,7 +101,7 @@ fn a_misspelt_name_gets_a_suggestion() {
 #[test]
 fn a_copy_runs_on_the_blueprint_of_a_cluster() {
     let empty = tempfile::tempdir().unwrap();
-    let mut inventory = vaultquake_rehearsal_model::testing::moved_copy().before.unwrap();
+    let mut inventory = vaultquake_model::rehearsal::testing::moved_copy().before.unwrap();
     inventory.things.clear();
     fs::write(empty.path().join("my #1.yaml"), vaultquake_scenario::write_blueprint(&inventory)).unwrap();
     let elsewhere = empty.path().join("c").display().to_string();

@@ -28,7 +28,7 @@ fn each_kind_of_yaml_file_is_accepted_when_right_and_refused_when_wrong() {
         (read("scenarios/blueprints/alphapulse.yaml"), "the blueprint `alphapulse`", "nodes"),
         (ATTACH.to_owned(), "an attach file", "token_file"),
         (read("scenarios/known-findings.yaml"), "known findings", "server"),
-        (read("crates/conformance/known-divergences.yaml"), "known divergences", "case"),
+        (read("crates/conform/known-divergences.yaml"), "known divergences", "case"),
         ("accept:\n  - gone: auth/cert\n    reason: unused\n".to_owned(), "accepted differences", "reason"),
     ] {
         let output = validate(folder.path(), "a.yaml", &text);

@@ -4,8 +4,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use vaultquake_configcheck::Subject;
-use vaultquake_intake::{Code, Event, Finding, Harm, MentioningFile, SheetRow, SourceLocation, TakenFile};
+use vaultquake_input::configcheck::Subject;
+use vaultquake_inspect::intake::{
+    Code, Event, Finding, Harm, MentioningFile, SheetRow, SourceLocation, TakenFile,
+};
 use vaultquake_model::{Provenance, UsedExcuse, Verdict};
 
 pub const VERSION: u32 = 1;
@@ -491,7 +493,7 @@ pub struct RunningCluster {
     pub summary: String,
     /// The content of `collected.yaml`.
     #[schemars(with = "serde_json::Value")]
-    pub collected: vaultquake_intake::running::Record,
+    pub collected: vaultquake_inspect::intake::running::Record,
     /// Null if the store is nearly empty, or if the drill gave no result.
     pub takeover: Option<Takeover>,
     /// Only with a history.

@@ -10,12 +10,12 @@ use std::path::Path;
 use std::sync::{Arc, Mutex};
 use std::thread::ScopedJoinHandle;
 use std::time::{Duration, Instant};
-use vaultquake_driver::frontend;
-use vaultquake_driver::interrupts::Interrupts;
-use vaultquake_driver::laboratory::{Laboratory, LaboratoryOutcome};
-use vaultquake_driver::progress_output::Console;
-use vaultquake_driver::schedule::{AROUND_THE_FAULT, BusyShare, Slots, Step, WINDOW, time_for};
-use vaultquake_intake::Event;
+use vaultquake_core::frontend;
+use vaultquake_core::interrupts::Interrupts;
+use vaultquake_core::laboratory::{Laboratory, LaboratoryOutcome};
+use vaultquake_core::progress_output::Console;
+use vaultquake_core::schedule::{AROUND_THE_FAULT, BusyShare, Slots, Step, WINDOW, time_for};
+use vaultquake_inspect::intake::Event;
 use vaultquake_model::counted;
 use vaultquake_run::runner::{ParallelRuns, Stop, StopReason};
 

@@ -1,15 +1,17 @@
 //! Gets the record of a running cluster: from the cluster itself, from a file or from a bundle.
 
 use std::path::{Path, PathBuf};
-use vaultquake_collect::{Prometheus, REQUESTS_MAX, REQUESTS_PER_SECOND, Target, add_history, collect};
-use vaultquake_driver::attach::Connection;
-use vaultquake_driver::error::{CommandError, usage};
-use vaultquake_driver::options::AssessOptions;
-use vaultquake_driver::progress_output::Console;
-use vaultquake_driver::runtime::runtime;
-use vaultquake_intake::running::Record;
+use vaultquake_core::attach::Connection;
+use vaultquake_core::error::{CommandError, usage};
+use vaultquake_core::options::AssessOptions;
+use vaultquake_core::progress_output::Console;
+use vaultquake_core::runtime::runtime;
+use vaultquake_inspect::collect::{
+    Prometheus, REQUESTS_MAX, REQUESTS_PER_SECOND, Target, add_history, collect,
+};
+use vaultquake_inspect::intake::running::Record;
+use vaultquake_inspect::twin::files::{named_files, read_record, saved_records};
 use vaultquake_model::error::{Context, Result};
-use vaultquake_twin::files::{named_files, read_record, saved_records};
 
 /// Also returns the paths that are left for the other files.
 pub fn record(

@@ -10,25 +10,25 @@ use crate::variant::Variant;
 use crate::{collecting, inputs, page, questions, trend, uncertainties};
 use std::path::{Path, PathBuf};
 use std::time::Instant;
-use vaultquake_driver::accept_file::AcceptFile;
-use vaultquake_driver::error::{CommandError, usage};
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
-use vaultquake_driver::interrupts::Interrupts;
-use vaultquake_driver::options::{AssessOptions, CheckFormat};
-use vaultquake_driver::progress_output::{Console, reading};
-use vaultquake_driver::schedule::{BusyShare, Slots};
-use vaultquake_driver::writable_folders::check_out;
-use vaultquake_intake::{Deployment, Facts, UnreadFile};
+use vaultquake_core::accept_file::AcceptFile;
+use vaultquake_core::error::{CommandError, usage};
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln, print_json, wants_colour};
+use vaultquake_core::interrupts::Interrupts;
+use vaultquake_core::options::{AssessOptions, CheckFormat};
+use vaultquake_core::progress_output::{Console, reading};
+use vaultquake_core::schedule::{BusyShare, Slots};
+use vaultquake_core::writable_folders::check_out;
+use vaultquake_inspect::intake::{Deployment, Facts, UnreadFile};
+use vaultquake_inspect::traffic;
+use vaultquake_inspect::traffic::Rates;
 use vaultquake_model::{Storage, Verdict, Version};
 use vaultquake_run::runner::Stop;
-use vaultquake_traffic as traffic;
-use vaultquake_traffic::Rates;
 
 pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
     if options.policy {
-        print_json(&serde_json::json!({ "policy": vaultquake_collect::POLICY }));
-        outln!("{}", vaultquake_collect::POLICY.trim_end());
+        print_json(&serde_json::json!({ "policy": vaultquake_inspect::collect::POLICY }));
+        outln!("{}", vaultquake_inspect::collect::POLICY.trim_end());
         return Ok(Exit::Pass);
     }
     vaultquake_cluster::machine::keep_mounts_private();
@@ -42,8 +42,9 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
             path.display()
         ));
     }
-    let survey = console
-        .line_if_slow(&reading(&paths), || vaultquake_intake::survey_with(&paths, &[], record.as_ref()));
+    let survey = console.line_if_slow(&reading(&paths), || {
+        vaultquake_inspect::intake::survey_with(&paths, &[], record.as_ref())
+    });
     let survey = match (survey, &options.write) {
         (Ok(survey), _) => survey,
         (Err(error), Some(sheet)) if error.lacks_facts() => {
@@ -71,7 +72,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         Some(inputs::read(&options.against, options.env.as_deref(), &[]))
     };
     let mut old = old.transpose().map_err(|error| usage(format!("--against: {error}")))?.map(|(old, _)| old);
-    let refused = old.as_ref().and_then(|old| vaultquake_intake::refused_change(old, &deployment));
+    let refused = old.as_ref().and_then(|old| vaultquake_inspect::intake::refused_change(old, &deployment));
     deployment.findings.extend(refused);
     let capacity = Capacity::of_this_machine(options.within.0, &options.out, storage(&deployment).is_raft());
     let sizes = record.as_ref().map(|record| trials(&record.size, &capacity)).unwrap_or_default();
@@ -90,7 +91,7 @@ pub fn assess(options: &AssessOptions) -> Result<Exit, CommandError> {
         ignored: ignored.len(),
         server: &servers[0],
         at_once: locations.now,
-        is_verbose: vaultquake_driver::shell::verbosity_flag().is_some(),
+        is_verbose: vaultquake_core::shell::verbosity_flag().is_some(),
         growth: setting.traffic.as_ref().map(|log| LoggedGrowth::of(log).text),
         options,
         accepted: &accepted,

@@ -8,7 +8,7 @@ use crate::assessment::{Comparison, Metric, Outcome, Spread};
 use crate::variant::Variant;
 use crate::words::duration;
 use std::cmp::Ordering;
-use vaultquake_intake::Event;
+use vaultquake_inspect::intake::Event;
 use vaultquake_judge::compare::{CHANCE_MAX, chance};
 
 pub const PAIRS_MIN: usize = 3;

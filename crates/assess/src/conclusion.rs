@@ -4,9 +4,9 @@ use crate::assessment::{Difference, EventCost, Forecast, Loss, Risk, Standing, T
 use crate::events::describe;
 use crate::uncertainties::NO_DRILL_SHOWS;
 use crate::words::{availability, duration};
-use vaultquake_intake::{Basis, Code, FactName, Harm, SheetRow, open_questions};
+use vaultquake_inspect::intake::{Basis, Code, FactName, Harm, SheetRow, open_questions};
+use vaultquake_model::policy::{Observation, decide};
 use vaultquake_model::{CheckOutcome, Excuse, UsedExcuse, counted};
-use vaultquake_policy::{Observation, decide};
 
 /// The facts with which the expected outage can grow.
 const OF_FORECAST: [FactName; 8] = {
@@ -201,7 +201,7 @@ mod tests {
     use crate::reading::DrillResult;
     use crate::testing::{HAPROXY, RAFT, SOUND, no_loss, outage, variant};
     use crate::uncertainties::{undecided, unmeasured};
-    use vaultquake_intake::Event;
+    use vaultquake_inspect::intake::Event;
 
     fn standing(slo: f64, skipped: Option<Event>, risks: &[Risk]) -> Standing {
         let variant = variant(&SOUND);

@@ -7,8 +7,8 @@ use crate::plan::Owner;
 use crate::variant::Variant;
 use crate::words::listed;
 use std::collections::BTreeSet;
-use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_intake::{Code, Configuration, Finding, Harm, Source, SourceLocation};
+use vaultquake_core::accept_file::AcceptedFinding;
+use vaultquake_inspect::intake::{Code, Configuration, Finding, Harm, Source, SourceLocation};
 use vaultquake_model::{FileDifference, counted};
 use vaultquake_report::file_with_lines;
 

@@ -24,11 +24,11 @@ use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 use vaultquake_cluster::services::OpeningAttempt;
-use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_driver::frontend::{outln, print_json, wants_colour};
-use vaultquake_driver::options::{AssessOptions, CheckFormat};
-use vaultquake_intake::running::RECORD_FILE;
-use vaultquake_intake::{Deployment, Edit, Event, SourceLocation};
+use vaultquake_core::accept_file::AcceptedFinding;
+use vaultquake_core::frontend::{outln, print_json, wants_colour};
+use vaultquake_core::options::{AssessOptions, CheckFormat};
+use vaultquake_inspect::intake::running::RECORD_FILE;
+use vaultquake_inspect::intake::{Deployment, Edit, Event, SourceLocation};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 
@@ -312,8 +312,8 @@ impl Session<'_> {
         let Some((patched, is_exact)) = trials.patched else {
             return Ok((trials.fixes, None));
         };
-        let apply_in = vaultquake_intake::patch_root(&trials.edits);
-        let diff = vaultquake_intake::patch(&trials.edits, &apply_in)?;
+        let apply_in = vaultquake_inspect::intake::patch_root(&trials.edits);
+        let diff = vaultquake_inspect::intake::patch(&trials.edits, &apply_in)?;
         let folder = RunFolder::at(&self.folder);
         let written = if diff.has_secret {
             folder.make_state()?.write_secret(PATCH, diff.text.as_ref())?
@@ -361,7 +361,7 @@ impl Session<'_> {
         outln!("page:   {}", self.folder.join(page::HTML).display());
         if let Some(patch) = &assessment.patch {
             let [root, file] = [patch.apply_in.clone(), std::path::absolute(self.folder.join(&patch.file))?]
-                .map(|path| vaultquake_driver::shell::shell_quote(&path.to_string_lossy()));
+                .map(|path| vaultquake_core::shell::shell_quote(&path.to_string_lossy()));
             outln!("patch:  git -C {root} apply {file}");
         }
         outln!("drills: {}", self.folder.join("drills").display());

@@ -1,15 +1,15 @@
 //! Finds the server that the files name, for the drills.
 
 use std::path::Path;
-use vaultquake_configcheck::Release;
-use vaultquake_driver::error::CommandError;
-use vaultquake_driver::laboratory::Laboratory;
-use vaultquake_driver::options::{AssessOptions, DEFAULT_SERVER, ServerChoice};
-use vaultquake_driver::progress_output::Console;
-use vaultquake_intake::{Fact, Facts, SourceLocation};
+use vaultquake_core::error::CommandError;
+use vaultquake_core::laboratory::Laboratory;
+use vaultquake_core::options::{AssessOptions, DEFAULT_SERVER, ServerChoice};
+use vaultquake_core::progress_output::Console;
+use vaultquake_input::configcheck::Release;
+use vaultquake_inspect::intake::{Fact, Facts, SourceLocation};
 use vaultquake_model::{Product, Server};
 
-pub use vaultquake_twin::{Equipment, runs};
+pub use vaultquake_inspect::twin::{Equipment, runs};
 
 /// The servers to try, as `--server` takes them. The first is the one that the user or the files name.
 pub fn server_candidates(options: &AssessOptions, facts: &Facts) -> Vec<String> {

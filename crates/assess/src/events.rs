@@ -1,7 +1,7 @@
 //! The properties of each kind of event and of its drill, and the rate that is assumed where the user states
 //! nothing.
 
-use vaultquake_intake::Event;
+use vaultquake_inspect::intake::Event;
 
 pub struct Description {
     /// A label for tables and charts.

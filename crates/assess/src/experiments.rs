@@ -11,7 +11,7 @@ use crate::variant::Variant;
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
-use vaultquake_intake::{Code, Edit, Event, Fix, FixKind, Harm};
+use vaultquake_inspect::intake::{Code, Edit, Event, Fix, FixKind, Harm};
 use vaultquake_model::error::Result;
 
 /// A fix is not tried for a time that is already shorter.
@@ -196,7 +196,7 @@ pub fn try_fixes(
         made.borrow_mut().push((edits.to_vec(), variant.clone()));
         Result::<_>::Ok(variant)
     };
-    let proposed = vaultquake_intake::fixes(&current.deployment).into_iter();
+    let proposed = vaultquake_inspect::intake::fixes(&current.deployment).into_iter();
     let with_questions = proposed
         .filter_map(|fix| question(&fix, risks, current).map(|(risk, question)| ((fix, risk), question)));
     let (candidates, questions): (Vec<(Fix, &Risk)>, Vec<Question>) = with_questions.unzip();

@@ -11,7 +11,7 @@ use crate::rates::rate;
 use crate::reading::{ClientFailure, DrillResult};
 use crate::variant::Variant;
 use crate::words::{capitalised, duration};
-use vaultquake_intake::{Deployment, Event, Monitoring, RotationEffect, Unsealer};
+use vaultquake_inspect::intake::{Deployment, Event, Monitoring, RotationEffect, Unsealer};
 use vaultquake_model::ErrorBudget;
 
 pub const SLO_DEFAULT: f64 = 99.9;

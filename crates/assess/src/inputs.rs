@@ -1,19 +1,23 @@
 //! Reads one deployment of the user's files, and says what the files that it lacks would add.
 
 use std::path::PathBuf;
-use vaultquake_intake::{Deployment, Edit, Located, Promises, UnreadFile};
+use vaultquake_inspect::intake::{Deployment, Edit, Located, Promises, UnreadFile};
 use vaultquake_model::error::Result;
 
-pub use vaultquake_twin::files::{choose, command_for_sheet, refusal};
+pub use vaultquake_inspect::twin::files::{choose, command_for_sheet, refusal};
 
 /// The deployment with this name or the only one, and the files that are of no known kind.
 pub fn read(paths: &[PathBuf], name: Option<&str>, edits: &[Edit]) -> Result<(Deployment, Vec<PathBuf>)> {
-    choose(vaultquake_intake::survey(paths, edits).map_err(|error| refusal(&error, paths))?, paths, name)
+    choose(
+        vaultquake_inspect::intake::survey(paths, edits).map_err(|error| refusal(&error, paths))?,
+        paths,
+        name,
+    )
 }
 
 /// The same deployment as it would be with these edits.
 pub fn edited(original: &Deployment, paths: &[PathBuf], edits: &[Edit]) -> Result<Deployment> {
-    let survey = vaultquake_intake::survey_with(paths, edits, original.running.as_ref())?;
+    let survey = vaultquake_inspect::intake::survey_with(paths, edits, original.running.as_ref())?;
     Ok(choose(survey, paths, Some(&original.name))?.0)
 }
 

@@ -49,4 +49,4 @@ mod testing;
 pub use assessment::schema;
 pub use command::{assess, show_trend};
 
-pub use vaultquake_intake::promises_schema;
+pub use vaultquake_inspect::intake::promises_schema;

@@ -2,9 +2,9 @@
 
 use crate::assessment::Risk;
 use crate::words::about;
-use vaultquake_intake::{Code, Harm, LEASES_MAX};
+use vaultquake_inspect::intake::{Code, Harm, LEASES_MAX};
+use vaultquake_inspect::traffic::{EntityGrowth, Rates};
 use vaultquake_model::thousands;
-use vaultquake_traffic::{EntityGrowth, Rates};
 
 pub const FEWER_LEASES: &str = "Let clients keep and renew their tokens. A shorter `token_ttl` helps too, \
                                 but it must stay longer than an outage.";

@@ -4,7 +4,7 @@
 use crate::words::{capitalised, listed};
 use std::path::Path;
 use vaultquake_input::read_text;
-use vaultquake_intake::{
+use vaultquake_inspect::intake::{
     Basis, Deployment, FactName, Facts, MentioningFile, Safeguard, SheetRow, open_questions,
 };
 use vaultquake_model::error::{Context, Result};
@@ -106,7 +106,7 @@ impl Paragraph {
 pub fn write_sheet(path: &Path, deployment: Option<&Deployment>) -> Result<()> {
     let is_new = !path.exists();
     let mut text = if is_new { HEAD.to_owned() } else { read_text(path)? };
-    if !vaultquake_intake::is_promises_file(path, &text) {
+    if !vaultquake_inspect::intake::is_promises_file(path, &text) {
         bail!("--write: {} exists and is another kind of file; name a new file", path.display());
     }
     let no_facts = Facts::default();

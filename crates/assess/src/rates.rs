@@ -2,7 +2,7 @@
 
 use crate::assessment::{RateSource, Spread};
 use crate::events::describe;
-use vaultquake_intake::{Deployment, Event};
+use vaultquake_inspect::intake::{Deployment, Event};
 
 pub const MONTH_S: f64 = vaultquake_model::ErrorBudget::MONTH_S;
 const GUESS_UNCERTAINTY: f64 = 2.0;

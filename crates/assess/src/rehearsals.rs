@@ -8,11 +8,11 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 use vaultquake_cluster::machine::children::die_with_parent_by;
 use vaultquake_cluster::machine::own_program;
-use vaultquake_driver::options::AssessOptions;
-use vaultquake_intake::Deployment;
+use vaultquake_core::options::AssessOptions;
+use vaultquake_inspect::intake::Deployment;
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};
-use vaultquake_rehearsal_model::{Calendar, RESTORE_HTML, RESTORE_JSON, RestoreReport};
+use vaultquake_model::rehearsal::{Calendar, RESTORE_HTML, RESTORE_JSON, RestoreReport};
 
 /// The least that a rehearsal takes.
 const LENGTH: Duration = Duration::from_secs(40);

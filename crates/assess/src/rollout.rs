@@ -5,7 +5,7 @@ use crate::experiments::RunsDrills;
 use crate::reading::DrillResult;
 use crate::variant::Variant;
 use crate::words::capitalised;
-use vaultquake_intake::{Code, Event, Harm};
+use vaultquake_inspect::intake::{Code, Event, Harm};
 
 pub enum Rollout {
     /// A rollout is also harmless if the servers' files are the same.

@@ -4,7 +4,7 @@ use crate::assessment::{Forecast, NotRun};
 use crate::events::describe;
 use crate::variant::Variant;
 use crate::words::listed;
-use vaultquake_intake::{Event, Route};
+use vaultquake_inspect::intake::{Event, Route};
 use vaultquake_model::{Server, counted};
 
 const EVENTS_NAMED_MAX: usize = 3;

@@ -4,7 +4,7 @@
 use std::path::Path;
 use std::time::Duration;
 use vaultquake_cluster::machine;
-use vaultquake_intake::running::Size;
+use vaultquake_inspect::intake::running::Size;
 use vaultquake_model::Fill;
 
 /// Creating one takes about as long as creating this many leases, which are the unit of all weights.

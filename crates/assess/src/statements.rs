@@ -6,10 +6,10 @@ use crate::logged_growth::LoggedGrowth;
 use crate::rehearsals::Rehearsed;
 use crate::words::{about, capitalised, duration};
 use std::path::PathBuf;
-use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring};
+use vaultquake_inspect::intake::{Backup, Code, Deployment, Fact, Harm, Monitoring};
+use vaultquake_inspect::traffic::Rates;
+use vaultquake_model::rehearsal::{Calendar, RestoreReport};
 use vaultquake_model::{Span, Verdict, counted};
-use vaultquake_rehearsal_model::{Calendar, RestoreReport};
-use vaultquake_traffic::Rates;
 
 /// What ends within the month of the forecast is a risk.
 const SOON: jiff::SignedDuration = jiff::SignedDuration::from_hours(30 * 24);

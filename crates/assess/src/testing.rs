@@ -6,8 +6,8 @@ use crate::plan::{DrillSetting, Timing};
 use crate::reading::{Disruption, DrillResult};
 use crate::sizes::{Capacity, trials};
 use crate::variant::Variant;
-use vaultquake_driver::accept_file::{AcceptFile, AcceptedFinding};
-use vaultquake_intake::running::Record;
+use vaultquake_core::accept_file::{AcceptFile, AcceptedFinding};
+use vaultquake_inspect::intake::running::Record;
 
 pub const RAFT: (&str, &str) = (
     "vault.hcl",
@@ -79,7 +79,7 @@ pub fn equipped() -> Equipment {
     }
 }
 
-pub fn setting(deployment: &vaultquake_intake::Deployment) -> DrillSetting {
+pub fn setting(deployment: &vaultquake_inspect::intake::Deployment) -> DrillSetting {
     DrillSetting {
         equipment: equipped(),
         timing: Timing::longest([deployment]),
@@ -129,7 +129,7 @@ pub fn running(record: Record) -> Variant {
                  monitoring: { pages_after: 1m }\nfailover: 30s\n";
     let folder = tempfile::tempdir().unwrap();
     std::fs::write(folder.path().join("vaultquake.yaml"), sheet).unwrap();
-    let deployment = vaultquake_intake::survey_with(&[folder.path().to_owned()], &[], Some(&record))
+    let deployment = vaultquake_inspect::intake::survey_with(&[folder.path().to_owned()], &[], Some(&record))
         .unwrap()
         .deployments
         .remove(0);

@@ -4,13 +4,13 @@ use crate::assessment::{Loss, Lost, Opening, Spread, Standing, TotalLoss};
 use crate::variant::Variant;
 use crate::words::{duration, listed};
 use vaultquake_cluster::services::OpeningAttempt;
-use vaultquake_configcheck::Subject;
-use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_intake::Safeguard::{self, *};
-use vaultquake_intake::{Backup, Code, Event, Facts, Finding, SHAMIR};
+use vaultquake_core::accept_file::AcceptedFinding;
+use vaultquake_input::configcheck::Subject;
+use vaultquake_inspect::intake::Safeguard::{self, *};
+use vaultquake_inspect::intake::{Backup, Code, Event, Facts, Finding, SHAMIR};
 use vaultquake_model::Verdict;
 use vaultquake_model::error::Result;
-use vaultquake_rehearsal_model::RestoreReport;
+use vaultquake_model::rehearsal::RestoreReport;
 
 const OF_BACKUP: [Safeguard; 4] = [BackupOffNodes, BackupOpens, BackupWatched, KeyOffNodes];
 /// With one of these findings, a backup that exists today may be gone when it is needed.
@@ -99,7 +99,7 @@ impl Loss {
             Standing::Undecided => Code::TotalLossUnknown,
             Standing::AtRisk => Code::TotalLoss,
         };
-        let rule = vaultquake_rules::rule(code);
+        let rule = vaultquake_inspect::rules::rule(code);
         let what = format!("The loss of {}: {}", self.of.noun(), self.text);
         Some(Finding {
             object: Some(Subject { kind: "loss", name: self.of.name().to_owned() }),
@@ -194,7 +194,7 @@ impl Evidence<'_> {
             .iter()
             .find(|guard| self.facts().safeguards.get(**guard).known() == Some(&false))?
             .describe();
-        Some(self.finding(text.code).unwrap_or(vaultquake_rules::rule(text.code).summary))
+        Some(self.finding(text.code).unwrap_or(vaultquake_inspect::rules::rule(text.code).summary))
     }
 
     /// `loss` is what holds with all these safeguards.

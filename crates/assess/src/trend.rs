@@ -3,8 +3,8 @@
 use crate::assessment::{Assessment, Since, Spread, Standing};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use vaultquake_intake::Event;
-use vaultquake_intake::running::Record;
+use vaultquake_inspect::intake::Event;
+use vaultquake_inspect::intake::running::Record;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::thousands;
 

@@ -7,7 +7,7 @@ use crate::questions;
 use crate::reading::DrillResult;
 use crate::variant::Variant;
 use crate::words::listed;
-use vaultquake_intake::{Code, Deployment, Event, Harm};
+use vaultquake_inspect::intake::{Code, Deployment, Event, Harm};
 use vaultquake_model::Span;
 
 pub const NO_DRILL_SHOWS: &str = "No drill shows";

@@ -8,10 +8,10 @@ use crate::violations::Violations;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
-use vaultquake_intake::{Deployment, Event};
+use vaultquake_inspect::intake::{Deployment, Event};
+use vaultquake_inspect::twin::{Sources, Twin};
 use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, FileFailure};
-use vaultquake_twin::{Sources, Twin};
 
 pub struct Variant {
     /// Tells its runs from those of others in the progress. The user's own files have none.

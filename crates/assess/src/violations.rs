@@ -7,10 +7,10 @@ use crate::assessment::Risk;
 use crate::events::describe;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
-use vaultquake_configcheck::Subject;
-use vaultquake_intake::{Code, Event, Harm};
+use vaultquake_input::configcheck::Subject;
+use vaultquake_inspect::intake::{Code, Event, Harm};
+use vaultquake_model::policy::{Observation, SafetyViolation, safety_violations};
 use vaultquake_model::{InvariantId, RunResult, Verdict, ViolationCode};
-use vaultquake_policy::{Observation, SafetyViolation, safety_violations};
 
 /// The rows that fail when acknowledged writes are lost.
 const OF_LOST_WRITES: [InvariantId; 4] =

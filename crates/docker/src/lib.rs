@@ -5,5 +5,7 @@
 pub mod backend;
 pub mod engine;
 mod launch;
+pub mod runner_container;
+pub mod server_image;
 
 pub use launch::{Docker, prepare_nodes};

@@ -5,6 +5,7 @@
 //! Internal: the library is the crate `vaultquake`.
 
 pub mod client_path;
+pub mod configcheck;
 mod expand_tilde;
 mod guess_content;
 mod hcl;

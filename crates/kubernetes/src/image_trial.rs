@@ -11,8 +11,8 @@ use k8s_openapi::api::core::v1::{Affinity, Container, Pod, PodSpec};
 use kube::ResourceExt;
 use kube::api::LogParams;
 use std::time::{Duration, Instant};
-use vaultquake_kubecheck::installation::{Installation, Product, is_written_by_server};
-use vaultquake_kubecheck::resources::items;
+use vaultquake_inspect::kubecheck::installation::{Installation, Product, is_written_by_server};
+use vaultquake_inspect::kubecheck::resources::items;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
@@ -187,7 +187,7 @@ fn judge(output: &str, wanted: &Wanted) -> Result<String> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_kubecheck::resources::{Resources, labels};
+    use vaultquake_inspect::kubecheck::resources::{Resources, labels};
 
     #[test]
     fn only_the_wanted_product_and_version_pass() {

@@ -10,6 +10,7 @@
 pub mod api;
 mod api_proxy;
 pub mod application;
+pub mod command;
 pub mod hook;
 pub mod image;
 pub mod image_trial;

@@ -4,7 +4,7 @@ use crate::api::{KubeApi, KubeError};
 use k8s_openapi::Resource;
 use k8s_openapi::api::core::v1::{Pod, Secret};
 use k8s_openapi::api::policy::v1::PodDisruptionBudget;
-use vaultquake_kubecheck::resources::Resources;
+use vaultquake_inspect::kubecheck::resources::Resources;
 
 /// Reads the servers, and what decides where their pods may run. Kinds that may not be read are noted.
 pub async fn read(api: &KubeApi) -> Result<Resources, KubeError> {

@@ -9,7 +9,7 @@ use k8s_openapi::api::rbac::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use std::collections::BTreeSet;
-use vaultquake_kubecheck::resources::items;
+use vaultquake_inspect::kubecheck::resources::items;
 
 /// What a run does through the API of Kubernetes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -3,7 +3,7 @@
 use crate::rbac_role::{ACCOUNT, ApiAction, OPERATOR, Scope, operator_rights, pod_rights};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
-use vaultquake_kubecheck::resources::name;
+use vaultquake_inspect::kubecheck::resources::name;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 
@@ -104,7 +104,7 @@ fn is_text_without_quotes(text: &str) -> bool {
 mod tests {
     use super::*;
     use crate::rbac_role::IMAGE_TRIAL;
-    use vaultquake_kubecheck::resources::{Resources, items, named};
+    use vaultquake_inspect::kubecheck::resources::{Resources, items, named};
 
     fn printed(namespace: &str, nodes: &[&str], actions: &[ApiAction]) -> Result<String> {
         let pods = ["vault-0".into(), "vault-1".into()];

@@ -3,8 +3,8 @@
 
 use crate::api::{KubeApi, KubeError};
 use std::time::Duration;
-use vaultquake_kubecheck::installation::Installation;
-use vaultquake_kubecheck::resources::{items, name};
+use vaultquake_inspect::kubecheck::installation::Installation;
+use vaultquake_inspect::kubecheck::resources::{items, name};
 
 const READ_WITHIN: Duration = Duration::from_secs(15);
 
@@ -115,7 +115,7 @@ pub fn configured_names(servers: &Installation) -> Vec<String> {
 mod tests {
     use super::*;
     use std::process::Command;
-    use vaultquake_kubecheck::resources::Resources;
+    use vaultquake_inspect::kubecheck::resources::Resources;
 
     #[test]
     fn the_ca_comes_first_and_no_key_leaves_the_pod() {

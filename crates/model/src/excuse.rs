@@ -1,6 +1,6 @@
 //! The table of excuses: every reason for which something bad that was seen does not fail a verdict.
 //!
-//! The crate `policy` applies the table, and the book's page of excuses is generated from it. An excuse that
+//! The module `policy` applies the table, and the book's page of excuses is generated from it. An excuse that
 //! is not in this table does not exist.
 
 use crate::Verdict;

@@ -1,4 +1,4 @@
-//! What a run needs of a cluster that is the copy of a snapshot. The crate `rehearsal` provides it.
+//! What a run needs of a cluster that is the copy of a snapshot. The crate `rehearse` provides it.
 
 use async_trait::async_trait;
 use serde_json::Value;

@@ -1,6 +1,6 @@
 //! The tests of the documented command lines. The crate `cli` has the arguments.
 
 use clap::{Args, Parser};
-use vaultquake_cli::args::{Cli, Command};
+use vaultquake_core::cli::args::{Cli, Command};
 
 mod tests;

@@ -2,7 +2,7 @@
 
 use super::*;
 use clap::CommandFactory;
-use vaultquake_driver::options::command_line::for_shell;
+use vaultquake_core::options::command_line::for_shell;
 
 #[test]
 fn down_takes_the_same_name_as_up() {
@@ -112,7 +112,7 @@ fn what_may_hold_a_secret_is_not_written() {
 #[test]
 fn only_the_options_for_kubernetes_stand_under_its_heading() {
     let cli = Cli::command();
-    let kube = vaultquake_driver::options::KubeOptions::augment_args(clap::Command::new("run"));
+    let kube = vaultquake_core::options::KubeOptions::augment_args(clap::Command::new("run"));
     for arg in cli.find_subcommand("run").unwrap().get_arguments() {
         assert_eq!(
             arg.get_help_heading().is_some(),

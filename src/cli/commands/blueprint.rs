@@ -4,16 +4,16 @@
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
-use vaultquake_cli::args::{BlueprintCommand, FromClusterArgs};
-use vaultquake_driver::attach::client;
-use vaultquake_driver::error::{CommandError, usage};
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::runtime::runtime;
-use vaultquake_driver::shell::shell_quote;
+use vaultquake_core::attach::client;
+use vaultquake_core::cli::args::{BlueprintCommand, FromClusterArgs};
+use vaultquake_core::error::{CommandError, usage};
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln};
+use vaultquake_core::runtime::runtime;
+use vaultquake_core::shell::shell_quote;
 use vaultquake_input::shown;
-use vaultquake_rehearsal::inventory::collect::{Options, take};
-use vaultquake_rehearsal_driver::blueprint_of_snapshot;
+use vaultquake_rehearse::command::blueprint_of_snapshot;
+use vaultquake_rehearse::inventory::collect::{Options, take};
 use vaultquake_scenario::{blueprint_from_text, write_blueprint};
 
 const SHOWN_LINES: usize = 60;

@@ -3,11 +3,11 @@
 use std::path::Path;
 use vaultquake_cluster::bootstrap::SavedState;
 use vaultquake_cluster::server::saved_stores_folder;
-use vaultquake_driver::error::CommandError;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::runtime::runtime;
-use vaultquake_machine_driver::cleanup::{clean_engine, clean_out, clean_run, is_run};
+use vaultquake_core::error::CommandError;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln};
+use vaultquake_core::runtime::runtime;
+use vaultquake_machine::cleanup::{clean_engine, clean_out, clean_run, is_run};
 use vaultquake_model::record::RunFolder;
 use vaultquake_run::cleanup::{CleanError, Cleaned, clean_cluster};
 use vaultquake_run::watchdog;

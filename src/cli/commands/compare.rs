@@ -1,9 +1,9 @@
 //! `vaultquake compare`: the metrics of two sets of finished runs.
 
 use std::path::Path;
-use vaultquake_cli::args::CompareArgs;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_core::cli::args::CompareArgs;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln};
 use vaultquake_judge::compare;
 use vaultquake_model::record::find_past_runs;
 use vaultquake_model::{Change, PastRun};
@@ -33,7 +33,7 @@ pub fn compare_runs(args: &CompareArgs) -> Exit {
         );
         return Exit::Usage;
     }
-    vaultquake_driver::frontend::print_json(&compared);
+    vaultquake_core::frontend::print_json(&compared);
     outln!("{}", report::comparison(&compared).trim());
     if compared.any(Change::TooFewRuns) {
         errln!(
@@ -68,8 +68,8 @@ mod tests {
     use super::*;
     use crate::cli::commands::trend::trend;
     use clap::Parser;
-    use vaultquake_cli::args::{Cli, Command};
-    use vaultquake_driver::run_index::INDEX;
+    use vaultquake_core::cli::args::{Cli, Command};
+    use vaultquake_core::run_index::INDEX;
     use vaultquake_judge::verdict::judge;
     use vaultquake_model::record::RunFolder;
     use vaultquake_model::testing::kill_run;

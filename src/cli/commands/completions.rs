@@ -1,6 +1,6 @@
 //! `vaultquake completions`.
 
-use vaultquake_cli::args::help;
+use vaultquake_core::cli::args::help;
 
 pub fn completions(shell: clap_complete::Shell) -> String {
     let all = help::command();

@@ -1,13 +1,13 @@
 //! `vaultquake compose`.
 
 use std::path::Path;
-use vaultquake_cli::args::ComposeArgs;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::progress_output::Console;
-use vaultquake_driver::runtime::runtime;
-use vaultquake_machine_driver::compose;
-use vaultquake_machine_driver::compose::{COMPOSE_FILE, ComposeError};
+use vaultquake_core::cli::args::ComposeArgs;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln};
+use vaultquake_core::progress_output::Console;
+use vaultquake_core::runtime::runtime;
+use vaultquake_machine::compose;
+use vaultquake_machine::compose::{COMPOSE_FILE, ComposeError};
 use vaultquake_model::Blueprint;
 use vaultquake_scenario::find_blueprint;
 
@@ -51,7 +51,7 @@ pub fn compose(args: &ComposeArgs) -> Exit {
 
 /// The official image of the default server.
 fn image() -> String {
-    vaultquake_driver::options::DEFAULT_SERVER.replacen('@', ":", 1).replacen("openbao", "openbao/openbao", 1)
+    vaultquake_core::options::DEFAULT_SERVER.replacen('@', ":", 1).replacen("openbao", "openbao/openbao", 1)
 }
 
 fn print(text: &str) -> Exit {

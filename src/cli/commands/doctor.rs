@@ -2,10 +2,10 @@
 
 use std::path::Path;
 use vaultquake_cluster::server::ProvisionOptions;
-use vaultquake_driver::error::CommandError;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{outln, print_json};
-use vaultquake_machine_driver::doctor::{Diagnosis, State, examine, exit_code, render};
+use vaultquake_core::error::CommandError;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{outln, print_json};
+use vaultquake_machine::doctor::{Diagnosis, State, examine, exit_code, render};
 
 pub fn doctor() -> Result<Exit, CommandError> {
     let diagnoses =

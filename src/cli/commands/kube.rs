@@ -1,14 +1,14 @@
 //! `vaultquake kube` and the hidden commands for pods. Their library is optional, because it depends on many
 //! others.
 
-use vaultquake_cli::args::{Command, KubeCommand};
-use vaultquake_driver::exit::Exit;
+use vaultquake_core::cli::args::{Command, KubeCommand};
+use vaultquake_core::exit::Exit;
 #[cfg(feature = "kubernetes")]
-pub use vaultquake_kube_driver::run;
+pub use vaultquake_kubernetes::command::run;
 
 #[cfg(feature = "kubernetes")]
 pub fn kube(command: Command) -> Exit {
-    use vaultquake_kube_driver as kubernetes;
+    use vaultquake_kubernetes::command as kubernetes;
     match command {
         Command::Kube { command: KubeCommand::Check(args) } => kubernetes::check(&args),
         Command::Kube { command: KubeCommand::Clean { location, drain } } => {
@@ -30,20 +30,20 @@ pub fn kube(command: Command) -> Exit {
 pub fn kube(command: Command) -> Exit {
     match command {
         Command::Kube { command: KubeCommand::Check(args) } => {
-            vaultquake_check_driver::check_deployment::check(&args, &|| Err(missing()))
+            vaultquake_inspect::check::check_deployment::check(&args, &|| Err(missing()))
         }
         _ => missing().report(),
     }
 }
 
 #[cfg(not(feature = "kubernetes"))]
-pub fn run(_: &vaultquake_driver::options::RunOptions) -> Exit {
+pub fn run(_: &vaultquake_core::options::RunOptions) -> Exit {
     missing().report()
 }
 
 #[cfg(not(feature = "kubernetes"))]
-fn missing() -> vaultquake_driver::error::CommandError {
+fn missing() -> vaultquake_core::error::CommandError {
     let reason = "this program was built without Kubernetes; build it in a checkout with \
                `cargo install --path . --features kubernetes`";
-    vaultquake_driver::error::usage(reason)
+    vaultquake_core::error::usage(reason)
 }

@@ -1,10 +1,10 @@
 //! `vaultquake manual`.
 
 use std::path::Path;
-use vaultquake_cli::args::help;
-use vaultquake_driver::error::CommandError;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::outln;
+use vaultquake_core::cli::args::help;
+use vaultquake_core::error::CommandError;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::outln;
 
 /// Writes one page for the program, and one for each command that is not hidden.
 pub fn manual(folder: &Path) -> Result<Exit, CommandError> {

@@ -16,38 +16,37 @@ mod trend;
 mod up;
 mod validate;
 
-use vaultquake_check_driver::check_config;
-use vaultquake_cli::args::{AttachCommand, Command, SchemaFile};
-use vaultquake_docker_driver::runner_container;
-use vaultquake_driver::attach;
-use vaultquake_driver::error::CommandError;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::outln;
+use vaultquake_core::attach;
+use vaultquake_core::cli::args::{AttachCommand, Command, SchemaFile};
+use vaultquake_core::error::CommandError;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::outln;
+use vaultquake_docker::runner_container;
+use vaultquake_inspect::check::check_config;
 use vaultquake_scenario as scenario;
 
 pub fn dispatch(command: Command) -> Exit {
     match command {
         Command::Assess(args) => vaultquake_assess::assess(&args).unwrap_or_else(CommandError::report),
-        Command::Conform(args) => vaultquake_conform_driver::conform(&args),
-        Command::Rehearse(args) => vaultquake_rehearsal_driver::rehearse(&args),
+        Command::Conform(args) => vaultquake_conform::command::conform(&args),
+        Command::Rehearse(args) => vaultquake_rehearse::command::rehearse(&args),
         Command::Clean { stores: true, .. } => clean::clean_stores(),
         Command::Clean { folder, cluster, .. } => clean::clean(&folder, cluster.as_deref()),
         Command::Watchdog { run } => clean::after_a_kill(&run),
         Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
         Command::Sandbox { container: true, .. } => runner_container::serve(),
         Command::Sandbox { gateway, kms_gateway, .. } if gateway || kms_gateway => {
-            let served = vaultquake_platform::gateway::serve(kms_gateway);
+            let served = vaultquake_rehearse::platform::gateway::serve(kms_gateway);
             served.map_or_else(|error| CommandError::setup(error).report(), |()| Exit::Pass)
         }
         Command::Sandbox { inside, sweep, .. } => {
-            vaultquake_rehearsal_driver::sandbox(inside, sweep.as_deref())
+            vaultquake_rehearse::command::sandbox(inside, sweep.as_deref())
         }
         Command::Check(args) => check_config::check(&args).unwrap_or_else(CommandError::report),
         Command::CheckSandbox { inside } => check_config::sandbox(inside),
         Command::Validate(args) => validate::validate(&args),
-        Command::Traffic(args) => {
-            vaultquake_traffic::print_mix(&args.logs, args.speed).unwrap_or_else(CommandError::report)
-        }
+        Command::Traffic(args) => vaultquake_inspect::traffic::print_mix(&args.logs, args.speed)
+            .unwrap_or_else(CommandError::report),
         Command::Trend { folder } => trend::trend(&folder),
         Command::Compare(args) => compare::compare_runs(&args),
         Command::Up(args) => up::up(&args),
@@ -73,7 +72,7 @@ pub fn dispatch(command: Command) -> Exit {
             };
             print(&format!("{schema:#}"))
         }
-        of_the_core => vaultquake_cli::commands::dispatch(of_the_core),
+        of_the_core => vaultquake_core::cli::commands::dispatch(of_the_core),
     }
 }
 

@@ -1,11 +1,11 @@
 //! `vaultquake server`.
 
 use crate::cli::server::{install, list_table, make_images};
-use vaultquake_cli::args::ServerCommand;
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec};
-use vaultquake_driver::error::{CommandError, usage};
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
+use vaultquake_core::cli::args::ServerCommand;
+use vaultquake_core::error::{CommandError, usage};
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln};
 
 pub fn server(command: &ServerCommand) -> Result<Exit, CommandError> {
     let options = ProvisionOptions::from_env().map_err(CommandError::setup)?;

@@ -3,10 +3,10 @@
 
 use super::compare::runs;
 use std::path::Path;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln, print_json, wants_colour};
-use vaultquake_driver::run_index::{INDEX, read_slo, write_suite};
-use vaultquake_driver::suite::Merged;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln, print_json, wants_colour};
+use vaultquake_core::run_index::{INDEX, read_slo, write_suite};
+use vaultquake_core::suite::Merged;
 use vaultquake_judge::compare;
 use vaultquake_model::record::{RunFolder, find_run_folders, read_suite};
 use vaultquake_report as report;

@@ -1,15 +1,15 @@
 //! `vaultquake up` and `vaultquake down`.
 
-use vaultquake_cli::args::UpArgs;
-use vaultquake_driver::error::CommandError;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::interrupts::Interrupts;
-use vaultquake_driver::progress_output::{Console, TaskConsole};
-use vaultquake_driver::runtime::runtime;
-use vaultquake_driver::server_under_test::server_binary;
-use vaultquake_machine_driver::up;
-use vaultquake_machine_driver::up::{Down, UpError, UpFolder, UpRequest, state_root};
+use vaultquake_core::cli::args::UpArgs;
+use vaultquake_core::error::CommandError;
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln};
+use vaultquake_core::interrupts::Interrupts;
+use vaultquake_core::progress_output::{Console, TaskConsole};
+use vaultquake_core::runtime::runtime;
+use vaultquake_core::server_under_test::server_binary;
+use vaultquake_machine::up;
+use vaultquake_machine::up::{Down, UpError, UpFolder, UpRequest, state_root};
 use vaultquake_model::ServerTuning;
 use vaultquake_run::runner::Stop;
 use vaultquake_scenario::find_blueprint;
@@ -49,7 +49,8 @@ pub fn up(args: &UpArgs) -> Exit {
 
 fn request(args: &UpArgs, terminal: &TaskConsole) -> Result<UpRequest, Exit> {
     if args.like.is_given() {
-        let request = vaultquake_twin::up_request(&args.like, &args.server, &mut |text| terminal.line(text));
+        let request =
+            vaultquake_inspect::twin::up_request(&args.like, &args.server, &mut |text| terminal.line(text));
         let request = request.inspect_err(|_| terminal.finish()).map_err(CommandError::report)?;
         for (label, text) in request.deployment.provenance.iter().flat_map(|twin| twin.lines()) {
             terminal.line(&format!("{label}: {text}"));

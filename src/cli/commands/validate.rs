@@ -5,27 +5,27 @@ use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
 use std::path::{Path, PathBuf};
-use vaultquake_cli::args::{Command, ValidateArgs};
 use vaultquake_client::describe_pem;
 use vaultquake_cluster::backend::attach::tls_of;
 use vaultquake_cluster::snapshot::look_into;
-use vaultquake_conformance::Divergences;
-use vaultquake_driver::accept_file::AcceptFile;
-use vaultquake_driver::exit::Exit;
-use vaultquake_driver::frontend::{errln, outln};
-use vaultquake_driver::load_scenarios::{LoadedScenario, load_scenarios};
-use vaultquake_driver::options::{LikeOptions, RunOptions, ServerChoice, Shard};
-use vaultquake_driver::suite;
+use vaultquake_conform::Divergences;
+use vaultquake_core::accept_file::AcceptFile;
+use vaultquake_core::cli::args::{Command, ValidateArgs};
+use vaultquake_core::exit::Exit;
+use vaultquake_core::frontend::{errln, outln};
+use vaultquake_core::load_scenarios::{LoadedScenario, load_scenarios};
+use vaultquake_core::options::{LikeOptions, RunOptions, ServerChoice, Shard};
+use vaultquake_core::suite;
 use vaultquake_input::client_path::parse_secrets;
 use vaultquake_input::{
     Hcl, is_token, read_password, read_text, read_token, read_unseal_keys, read_unseal_or_recovery_keys,
     typed_stanzas,
 };
-use vaultquake_intake::running::Record;
-use vaultquake_intake::{describe_objectives, is_promises_file, read_promises};
+use vaultquake_inspect::intake::running::Record;
+use vaultquake_inspect::intake::{describe_objectives, is_promises_file, read_promises};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{AttachFile, TLS_NOT_VERIFIED};
-use vaultquake_rehearsal::kms::OperatorSeal;
+use vaultquake_rehearse::kms::OperatorSeal;
 use vaultquake_scenario::plan::Detail;
 use vaultquake_scenario::{self as scenario, FileKind};
 
@@ -40,7 +40,7 @@ pub fn validate(args: &ValidateArgs) -> Exit {
         let paths = paths.clone();
         let server = ServerChoice::of_the_twin();
         let plan = RunOptions { paths, seed, date, shard, like, server, plan: true, ..RunOptions::default() };
-        return vaultquake_cli::commands::dispatch(Command::Run(plan.into()));
+        return vaultquake_core::cli::commands::dispatch(Command::Run(plan.into()));
     }
     let files = match scenario::find_named(paths).and_then(|paths| scenario::find_files(&paths)) {
         Ok(files) => files,
@@ -75,7 +75,7 @@ pub fn validate(args: &ValidateArgs) -> Exit {
     let validated = files.iter().map(|path| validate_one(path).inspect_err(|errors| errln!("{errors}")));
     let exits: Vec<_> = validated.map(|result| result.map_or(Exit::Usage, |()| Exit::Pass)).collect();
     let as_json = |(path, exit): (&PathBuf, &Exit)| serde_json::json!({ "file": path.to_string_lossy(), "valid": *exit == Exit::Pass });
-    vaultquake_driver::frontend::print_json(&files.iter().zip(&exits).map(as_json).collect::<Vec<_>>());
+    vaultquake_core::frontend::print_json(&files.iter().zip(&exits).map(as_json).collect::<Vec<_>>());
     Exit::worst(exits)
 }
 
@@ -240,12 +240,12 @@ fn check_other(path: &Path, seed: Option<u64>) -> Checked {
     let has_stanza = |name: &str| {
         text.lines().any(|line| line.trim_start_matches([' ', '\t', '{', '"', '\u{feff}']).starts_with(name))
     };
-    let described = vaultquake_intake::describe(path, &text);
+    let described = vaultquake_inspect::intake::describe(path, &text);
     let is_server_config = !is_yaml
         && described.is_none()
         && (has_stanza("storage") || has_stanza("backend \"") || text.contains("\"storage\""));
     let what = if is_server_config && vaultquake_auditlog::check(&[path.to_owned()]).is_err() {
-        let errors = vaultquake_check_driver::check_config::errors_in_text(path).map_err(error)?;
+        let errors = vaultquake_inspect::check::check_config::errors_in_text(path).map_err(error)?;
         if !errors.is_empty() {
             return Err(errors.join("\n").into());
         }

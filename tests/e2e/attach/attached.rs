@@ -6,7 +6,7 @@ use rustix::process::{Pid, Signal, kill_process};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 use vaultquake_cluster::machine::FileLock;
-use vaultquake_machine_driver::cleanup::clean_run;
+use vaultquake_machine::cleanup::clean_run;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Event, FaultKind, HookName, Step, When};
 

@@ -11,7 +11,7 @@ use std::time::{Duration, Instant};
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::attach::nodes_of;
 use vaultquake_cluster::bootstrap::Quiet;
-use vaultquake_machine_driver::up::{UpFolder, UpRequest};
+use vaultquake_machine::up::{UpFolder, UpRequest};
 use vaultquake_model::error::Result;
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::*;
@@ -167,8 +167,7 @@ impl Testbed {
                 let ready = |_: &_| {
                     let _ = sender.lock().unwrap().send(());
                 };
-                Ok(runtime()
-                    .block_on(vaultquake_machine_driver::up::run(&request, &up, &Quiet, &ready, &stop))?)
+                Ok(runtime().block_on(vaultquake_machine::up::run(&request, &up, &Quiet, &ready, &stop))?)
             }
         });
         if receiver.recv().is_err() {

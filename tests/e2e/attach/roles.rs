@@ -8,7 +8,7 @@ use std::process::ExitCode;
 use std::time::Duration;
 use vaultquake_client::{Client, Endpoint, TlsMaterial};
 use vaultquake_cluster::bootstrap::Quiet;
-use vaultquake_machine_driver::up::{Down, UpFolder, detach, down, own, state_root};
+use vaultquake_machine::up::{Down, UpFolder, detach, down, own, state_root};
 use vaultquake_model::record::RunFolder;
 use vaultquake_model::{AttachFile, FaultKind, Target};
 use vaultquake_run::runner::Stop;

@@ -20,7 +20,7 @@ use std::path::{Path, PathBuf};
 use std::process::Command;
 use std::time::{Duration, Instant};
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
-use vaultquake_rehearsal_model::{Proof, RehearsalReport};
+use vaultquake_model::rehearsal::{Proof, RehearsalReport};
 use vaultquake_test_support::Unmet;
 
 pub fn run_all(group: &mut Group) {

@@ -10,8 +10,8 @@ use std::path::Path;
 use tokio::runtime::Runtime;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
+use vaultquake_model::rehearsal::{Calendar, EndingProof, EndingUsage};
 use vaultquake_model::{EndingKind, Verdict};
-use vaultquake_rehearsal_model::{Calendar, EndingProof, EndingUsage};
 
 pub const TESTS: &[(&str, fn())] =
     &[("calendar::proves_each_date", proves_each_date), ("calendar::can_guard_a_night", can_guard_a_night)];

@@ -103,7 +103,7 @@ pub fn stops_a_break_and_lists_a_grant() {
 
     let (ended, report) = rehearse(&directory, "overlap", &["--change", OVERLAP, "--fail-on", "breaks"]);
     ended.expect_code(1);
-    let vaultquake_rehearsal_model::ChangeLists { breaks, undecided, .. } = report.change.unwrap().lists;
+    let vaultquake_model::rehearsal::ChangeLists { breaks, undecided, .. } = report.change.unwrap().lists;
     assert!(undecided.iter().any(|it| it.what.contains("convergent ciphertext")), "{undecided:#?}");
     assert_eq!(breaks[0].path.as_deref(), Some("auth/cert/certs/first"));
     assert!(breaks[0].what.contains("without `name`: loses the policy `web`; 35 times"), "{breaks:#?}");

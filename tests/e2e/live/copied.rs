@@ -16,8 +16,8 @@ use vaultquake_cluster::machine::ports;
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
 use vaultquake_cluster::services::{self, Database};
 use vaultquake_model::record::RunFolder;
+use vaultquake_model::rehearsal::UpgradeReport;
 use vaultquake_model::{Blueprint, SealKind, ServerTuning, Span};
-use vaultquake_rehearsal_model::UpgradeReport;
 use vaultquake_scenario::find_blueprint;
 
 pub const FROM: &str = "openbao@2.7.1";

@@ -11,7 +11,7 @@ use std::path::Path;
 use tokio::runtime::Runtime;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
-use vaultquake_rehearsal_model::RehearsalReport;
+use vaultquake_model::rehearsal::RehearsalReport;
 
 const SECRET: &str = "hunter2-of-the-shop";
 const CONFIG: &str = r#"max_lease_ttl = "777h"

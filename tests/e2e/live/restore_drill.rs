@@ -16,7 +16,7 @@ use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
 use vaultquake_cluster::machine::Sha256;
 use vaultquake_model::Verdict;
-use vaultquake_rehearsal_model::{RESTORE_JSON, RestoreReport};
+use vaultquake_model::rehearsal::{RESTORE_JSON, RestoreReport};
 
 pub const TESTS: &[(&str, fn())] = &[
     ("restore_drill::names_what_is_damaged", names_what_is_damaged),

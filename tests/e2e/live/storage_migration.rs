@@ -15,7 +15,7 @@ use vaultquake_cluster::backend::process::spawn_server;
 use vaultquake_cluster::machine::ports;
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec, provision};
 use vaultquake_model::Verdict::{Fail, Pass};
-use vaultquake_rehearsal_model::{MIGRATION_JSON, MigrationReport};
+use vaultquake_model::rehearsal::{MIGRATION_JSON, MigrationReport};
 
 pub const TESTS: &[(&str, fn())] = &[
     ("storage_migration::tries_the_second_start", tries_the_second_start),

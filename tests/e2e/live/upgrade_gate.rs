@@ -12,7 +12,7 @@ use std::path::Path;
 use tokio::runtime::Runtime;
 use vaultquake_client::Client;
 use vaultquake_cluster::backend::Cluster;
-use vaultquake_rehearsal_model::RehearsalReport;
+use vaultquake_model::rehearsal::RehearsalReport;
 
 pub fn trials(group: &Group) -> Vec<Trial> {
     vec![

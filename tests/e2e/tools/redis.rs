@@ -1,7 +1,7 @@
 //! A real Redis is started, searched, killed and brought back.
 
 use std::path::Path;
-use vaultquake_conformance::redis::{Redis, RedisAddress, RedisSession, RedisWatch};
+use vaultquake_conform::redis::{Redis, RedisAddress, RedisSession, RedisWatch};
 
 pub async fn starts_shows_its_contents_and_ends(program: &Path) {
     let private = tempfile::tempdir().unwrap();

@@ -16,8 +16,8 @@ use serde_json::Value;
 use std::fs;
 use std::time::Duration;
 use team::Team;
+use vaultquake_model::rehearsal::UpgradePlan;
 use vaultquake_model::{BalancerHandling, Provenance, Verdict};
-use vaultquake_rehearsal_model::UpgradePlan;
 
 const QUICK_CHECKS: &str = "inter 500ms fall 2 rise 1";
 

@@ -5,8 +5,8 @@ use crate::harness::{RUN_WITHIN, Running, find_runs, finish, place, result, vaul
 use crate::live::copied::{FROM, TO};
 use libtest_mimic::Failed;
 use std::fs;
+use vaultquake_model::rehearsal::{RehearsalReport, TurnKind};
 use vaultquake_model::{BalancerHandling, RollbackMethod};
-use vaultquake_rehearsal_model::{RehearsalReport, TurnKind};
 
 fn rehearse(team: &Team, options: &[&str], exit_codes: &[i32]) -> Result<(RehearsalReport, String), Failed> {
     let ended = team.start(&[&["rehearse", "--to", TO], options].concat()).end(3 * RUN_WITHIN);

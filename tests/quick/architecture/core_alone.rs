@@ -5,21 +5,8 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 /// The crates that `cargo quake` builds.
-const CORE: [&str; 13] = [
-    "cli",
-    "client",
-    "cluster",
-    "configcheck",
-    "driver",
-    "input",
-    "judge",
-    "load",
-    "model",
-    "policy",
-    "report",
-    "run",
-    "scenario",
-];
+const CORE: [&str; 10] =
+    ["client", "cluster", "core", "input", "judge", "load", "model", "report", "run", "scenario"];
 
 /// Libraries that take long to build, and that only the tools need.
 const OF_TOOLS: [&str; 7] = ["bollard", "hcl-edit", "k8s-openapi", "kube", "minijinja", "redis", "ssh-key"];
@@ -53,17 +40,17 @@ fn outside_the_core(built: &BTreeSet<String>) -> Vec<&str> {
 
 #[test]
 fn the_core_builds_no_tool() {
-    let built = built_for("vaultquake-cli");
+    let built = built_for("vaultquake-core");
     assert!(built.contains("vaultquake-run"), "{built:?}");
     let outside = outside_the_core(&built);
-    assert!(outside.is_empty(), "the core needs {outside:?}; reach a tool through `driver::tools`");
+    assert!(outside.is_empty(), "the core needs {outside:?}; reach a tool through `core::tools`");
 }
 
 #[test]
 fn a_crate_that_uses_tools_is_noticed() {
-    let built = built_for("vaultquake-twin");
+    let built = built_for("vaultquake-assess");
     let outside = outside_the_core(&built);
-    assert!(outside.contains(&"vaultquake-intake") && outside.contains(&"minijinja"), "{outside:?}");
+    assert!(outside.contains(&"vaultquake-inspect") && outside.contains(&"minijinja"), "{outside:?}");
 }
 
 /// Cargo builds a library again if its features change, and with it every crate above it.
@@ -74,7 +61,7 @@ fn the_tests_reuse_the_libraries_of_the_programs() {
     let built_twice: Vec<_> = of_programs.difference(&of_tests).collect();
     assert!(
         built_twice.is_empty(),
-        "the tests add features to {built_twice:?}; turn them on in crates/cli/Cargo.toml too"
+        "the tests add features to {built_twice:?}; turn them on in crates/core/Cargo.toml too"
     );
 }
 

@@ -11,16 +11,14 @@ use std::fs;
 use std::path::{Path, PathBuf};
 
 /// Crates and modules that only work on saved data, and the modules in them that read it.
-const PURE: [&str; 9] = [
-    "policy",
+const PURE: [&str; 7] = [
     "judge",
-    "rehearsal::verdict",
-    "rehearsal::report",
-    "rehearsal-model",
+    "rehearse::verdict",
+    "rehearse::report",
     "report",
     "model",
-    "configcheck",
-    "kubecheck",
+    "input::configcheck",
+    "inspect::kubecheck",
 ];
 const READERS: [&str; 2] = ["model::record", "model::secret_scan"];
 const LIVE: [&str; 7] =
@@ -152,12 +150,11 @@ fn no_field_of_a_scenario_is_always_skipped() {
 
 /// Its crate is live, so Cargo does not keep clients and servers away from it.
 #[test]
-fn the_verdict_of_a_rehearsal_uses_only_the_model_and_the_policy() {
-    let verdict: Vec<_> = code().into_iter().filter(|source| source.is_in("rehearsal::verdict")).collect();
+fn the_verdict_of_a_rehearsal_uses_only_the_model() {
+    let verdict: Vec<_> = code().into_iter().filter(|source| source.is_in("rehearse::verdict")).collect();
     assert!(!verdict.is_empty());
     for Source { path, code, .. } in verdict {
-        let code = code.replace("vaultquake_model", "").replace("vaultquake_rehearsal_model", "");
-        let code = code.replace("vaultquake_policy", "");
+        let code = code.replace("vaultquake_model", "");
         let parent = if path.ends_with("mod.rs") { "super::" } else { "super::super" };
         for live in ["vaultquake_", "crate::", parent, "tokio", "reqwest", "rustix", "tempfile"] {
             assert!(!code.contains(live), "{}: uses {live}", path.display());

@@ -1,9 +1,9 @@
 //! The report about an upgrade of one particular cluster: how it looks, and that nothing in it formats or
 //! mentions.
 
-use vaultquake_rehearsal::report;
-use vaultquake_rehearsal::verdict;
-use vaultquake_rehearsal_model::testing::{client_facts, copy_facts, lost_access, moved_copy};
+use vaultquake_model::rehearsal::testing::{client_facts, copy_facts, lost_access, moved_copy};
+use vaultquake_rehearse::report;
+use vaultquake_rehearse::verdict;
 
 #[test]
 fn the_upgrade_reports_look_as_reviewed() {

@@ -14,7 +14,7 @@ pub fn default_server() -> Result<ServerBinary, Unmet> {
     if let Some(server) = &*found {
         return Ok(server.clone());
     }
-    let spec: ServerSpec = vaultquake_driver::options::DEFAULT_SERVER.parse().expect("our own default");
+    let spec: ServerSpec = vaultquake_core::options::DEFAULT_SERVER.parse().expect("our own default");
     let options = ProvisionOptions::from_env()?;
     let server = provision(&spec, &options, &mut |text| eprintln!("{text}"))?;
     Ok(found.insert(server).clone())

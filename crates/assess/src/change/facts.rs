@@ -3,7 +3,7 @@
 use super::lines::{ChangedLine, ConfigLine};
 use crate::assessment::Risk;
 use vaultquake_input::Hcl;
-use vaultquake_intake::{Backup, Code, Deployment, Fact, Harm, Monitoring, SourceLocation};
+use vaultquake_inspect::intake::{Backup, Code, Deployment, Fact, Harm, Monitoring, SourceLocation};
 
 const SCHEDULE_KEYS: [&str; 6] = ["schedule", "oncalendar", "onunit", "interval", "hour", "minute"];
 

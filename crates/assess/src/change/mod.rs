@@ -15,9 +15,9 @@ use crate::rollout::{self, Rollout};
 use crate::variant::Variant;
 use crate::violations;
 use std::collections::BTreeSet;
-use vaultquake_intake::{Code, Harm, MentioningFile};
+use vaultquake_inspect::intake::{Code, Harm, MentioningFile};
+use vaultquake_model::policy::{Observation, decide};
 use vaultquake_model::{CheckOutcome, counted};
-use vaultquake_policy::{Observation, decide};
 
 pub struct Side<'s> {
     pub variant: &'s Variant,
@@ -194,7 +194,7 @@ mod tests {
     use crate::comparison::compare;
     use crate::equipment::Equipment;
     use crate::testing::{HAPROXY, RAFT, SOUND, equipped, outage, variant, variant_on};
-    use vaultquake_intake::Event;
+    use vaultquake_inspect::intake::Event;
 
     /// Every drill has run once, and a lost leader with these outages.
     fn measured(outages_s: &[f64]) -> Variant {

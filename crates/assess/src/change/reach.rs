@@ -15,9 +15,9 @@ use crate::plan::{DrillSetting, GivenFile, Owner, Plan};
 use crate::variant::Variant;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
-use vaultquake_driver::accept_file::AcceptedFinding;
+use vaultquake_core::accept_file::AcceptedFinding;
 use vaultquake_input::client_path::is_in;
-use vaultquake_intake::{Code, Deployment, Edit, FileRole, SourceLocation, TakenFile};
+use vaultquake_inspect::intake::{Code, Deployment, Edit, FileRole, SourceLocation, TakenFile};
 use vaultquake_model::FileDifference;
 
 /// Each reads all files again. Further lines count as not tested.

@@ -4,7 +4,7 @@ use super::summary::{date, link};
 use crate::assessment::{Past, PastIncident, RunningCluster, Takeover, TakeoverRun};
 use crate::events::describe;
 use crate::words::{duration, listed};
-use vaultquake_intake::running::{Member, RECORD_FILE, Record, Routing};
+use vaultquake_inspect::intake::running::{Member, RECORD_FILE, Record, Routing};
 use vaultquake_report::document::ParagraphKind::{Normal, Small};
 use vaultquake_report::document::SectionKind::{Main, Sub};
 use vaultquake_report::document::Shape::{Prose, Short};

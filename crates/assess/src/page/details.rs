@@ -8,7 +8,7 @@ use crate::assessment::{
 use crate::events::describe;
 use crate::words::{about, availability, duration, listed};
 use std::path::PathBuf;
-use vaultquake_intake::Harm;
+use vaultquake_inspect::intake::Harm;
 use vaultquake_model::Verdict;
 use vaultquake_report::document::ParagraphKind::{Caption, Normal, Small};
 use vaultquake_report::document::SectionKind::{Folded, Main, Sub};

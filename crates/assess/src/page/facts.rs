@@ -1,6 +1,6 @@
 //! The sheet of facts, and the files that were not understood.
 
-use vaultquake_intake::{Basis, MentioningFile, SheetRow};
+use vaultquake_inspect::intake::{Basis, MentioningFile, SheetRow};
 use vaultquake_model::Verdict;
 use vaultquake_report::document::Shape::{Prose, Short};
 use vaultquake_report::document::Style::{Code, Plain, QuietBadge};

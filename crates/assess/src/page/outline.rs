@@ -13,10 +13,10 @@ use crate::total_loss::Evidence;
 use crate::variant::Variant;
 use crate::words::{duration, listed};
 use serde_json::{Value, json};
-use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_driver::options::AssessOptions;
-use vaultquake_driver::schedule::{AROUND_THE_FAULT, time_for};
-use vaultquake_driver::shell::shell_quote;
+use vaultquake_core::accept_file::AcceptedFinding;
+use vaultquake_core::options::AssessOptions;
+use vaultquake_core::schedule::{AROUND_THE_FAULT, time_for};
+use vaultquake_core::shell::shell_quote;
 use vaultquake_model::counted;
 use vaultquake_report::document::ParagraphKind::{Hanging, Line, Normal};
 use vaultquake_report::document::SectionKind::Main;
@@ -31,7 +31,7 @@ pub struct Outline<'o> {
     pub options: &'o AssessOptions,
     pub accepted: &'o [AcceptedFinding],
     /// The facts of the files that `--against` names.
-    pub old_facts: Option<Vec<vaultquake_intake::SheetRow>>,
+    pub old_facts: Option<Vec<vaultquake_inspect::intake::SheetRow>>,
     /// The number of files of no known kind.
     pub ignored: usize,
     pub server: &'o str,

@@ -1,8 +1,8 @@
 //! The risks as SARIF, which code hosts show in a pull request.
 
 use crate::assessment::{Loss, Risk, Standing};
-use vaultquake_configcheck::Severity;
-use vaultquake_intake::SourceLocation;
+use vaultquake_input::configcheck::Severity;
+use vaultquake_inspect::intake::SourceLocation;
 
 /// A certain loss, and a risk without a line of its own, are shown at `deployment`.
 pub fn sarif(
@@ -15,7 +15,7 @@ pub fn sarif(
     let certain = losses.iter().filter(|loss| loss.standing == Standing::AtRisk).filter_map(Loss::as_finding);
     let certain = certain.map(|loss| loss.at([deployment.clone()]));
     let remarks = undecided.iter().map(|uncertainty| (Severity::Warning, uncertainty.clone()));
-    vaultquake_check_driver::sarif::log(
+    vaultquake_inspect::check::sarif::log(
         &risks.iter().map(finding).chain(certain).collect::<Vec<_>>(),
         &remarks.collect::<Vec<_>>(),
     )

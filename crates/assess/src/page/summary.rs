@@ -6,7 +6,7 @@ use crate::events::describe;
 use crate::questions::QUESTIONS_SHOWN;
 use crate::words::{duration, listed};
 use std::path::Path;
-use vaultquake_intake::{Harm, SourceLocation, open_questions};
+use vaultquake_inspect::intake::{Harm, SourceLocation, open_questions};
 use vaultquake_model::counted;
 use vaultquake_report::document::ParagraphKind::{Caption, Hanging, Lead, Normal, Small};
 use vaultquake_report::document::SectionKind::{Folded, Main};

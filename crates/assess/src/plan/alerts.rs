@@ -1,7 +1,7 @@
 //! The user's alert rules and scrape jobs in the drills.
 
 use serde_json::{Value, json};
-use vaultquake_intake::Rules;
+use vaultquake_inspect::intake::Rules;
 use vaultquake_model::AlertWatch;
 use vaultquake_scenario::{Node, map};
 

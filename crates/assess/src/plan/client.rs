@@ -2,10 +2,12 @@
 
 use super::given::{GivenFile, Owner};
 use serde_json::{Value, json};
-use vaultquake_configcheck::agent::{replace_agent_secrets, replace_template_secrets, template_stanzas};
-use vaultquake_configcheck::replace_hcl_secrets;
 use vaultquake_input::Hcl;
-use vaultquake_intake::Client;
+use vaultquake_input::configcheck::agent::{
+    replace_agent_secrets, replace_template_secrets, template_stanzas,
+};
+use vaultquake_input::configcheck::replace_hcl_secrets;
+use vaultquake_inspect::intake::Client;
 use vaultquake_model::{Route, Span};
 use vaultquake_scenario::{Node, map};
 

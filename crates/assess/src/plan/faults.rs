@@ -6,12 +6,12 @@
 use super::choice::{Choice, Fault, at, healed_after, node, step};
 use super::{DrillSetting, storage, upkeep};
 use vaultquake_input::client_path::KubernetesService;
-use vaultquake_intake::{AuditDevice, Code, Deployment, Event, Route, Unsealer, share_a_folder};
+use vaultquake_inspect::intake::{AuditDevice, Code, Deployment, Event, Route, Unsealer, share_a_folder};
+use vaultquake_inspect::twin::Ingress;
+use vaultquake_inspect::twin::timing::{election_s, switch_s};
 use vaultquake_model::{
     Between, FaultKind, Impairment, LinkFault, ResourceFault, Shape, Span, Step, Target, Workload,
 };
-use vaultquake_twin::Ingress;
-use vaultquake_twin::timing::{election_s, switch_s};
 
 /// A longer fault would take too much of the time limit.
 const HOLD_MAX_S: u64 = 150;

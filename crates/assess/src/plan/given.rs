@@ -1,11 +1,11 @@
 //! The hosts of a drill, as its file lists them.
 
 use serde_json::{Value, json};
-use vaultquake_intake::{Deployment, Event};
+use vaultquake_inspect::intake::{Deployment, Event};
 use vaultquake_model::NodeHost;
 use vaultquake_scenario::Node;
 
-pub use vaultquake_twin::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
+pub use vaultquake_inspect::twin::hosts::{GivenFile, GivenHost, Owner, hosts, process_differences};
 
 const INLINE_CHARACTERS_MAX: usize = 80;
 

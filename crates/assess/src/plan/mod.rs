@@ -25,11 +25,11 @@ use choice::Choice;
 use given::GivenHost;
 use route::ClientRoute;
 use std::path::Path;
-use vaultquake_intake::{Deployment, Event};
+use vaultquake_inspect::intake::{Deployment, Event};
+use vaultquake_inspect::traffic::Rates;
+use vaultquake_inspect::twin::non_voters;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::{FileDifference, Product, Span, Storage};
-use vaultquake_traffic::Rates;
-use vaultquake_twin::non_voters;
 
 /// The id of the balancer in the scenarios.
 pub const BALANCER: &str = "balancer";
@@ -177,7 +177,7 @@ impl Plan {
                 deployment.running.as_ref().map(running::differences).unwrap_or_default(),
                 typos::differences(&given),
                 rules
-                    .map(|rules| vaultquake_twin::alerts::differences(rules, alerts::scale(rules)))
+                    .map(|rules| vaultquake_inspect::twin::alerts::differences(rules, alerts::scale(rules)))
                     .unwrap_or_default(),
             ]
             .concat(),

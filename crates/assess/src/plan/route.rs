@@ -5,10 +5,10 @@ use super::BALANCER;
 use super::given::GivenFile;
 use crate::equipment::Equipment;
 use serde_json::json;
-use vaultquake_intake::{Client, Deployment};
+use vaultquake_inspect::intake::{Client, Deployment};
+use vaultquake_inspect::twin::{Ingress, following_the_leader};
 use vaultquake_model as model;
 use vaultquake_scenario::{Node, map};
-use vaultquake_twin::{Ingress, following_the_leader};
 
 /// Each client is a process in every drill.
 const CLIENTS_MAX: usize = 3;
@@ -114,7 +114,7 @@ mod tests {
     use crate::plan::Plan;
     use crate::testing::{HAPROXY, RAFT, equipped, variant, variant_on};
     use vaultquake_input::client_path::KubernetesService;
-    use vaultquake_intake::Event;
+    use vaultquake_inspect::intake::Event;
 
     fn plan(route: &str) -> Plan {
         variant(&[RAFT, ("vaultquake.yaml", &format!("route: {route}"))]).plan

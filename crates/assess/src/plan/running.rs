@@ -11,13 +11,13 @@ use crate::events::describe;
 use crate::sizes::Trial;
 use crate::words::{capitalised, listed};
 use std::collections::BTreeMap;
-use vaultquake_intake::Event;
-use vaultquake_intake::running::Record;
+use vaultquake_inspect::intake::Event;
+use vaultquake_inspect::intake::running::Record;
+use vaultquake_inspect::twin::timing::{election_s, multiplier};
 use vaultquake_model::{
     FaultKind, FileDifference, Fill, InvariantId, ObjectiveId, Route, Span, Step, Target, When, Workload,
 };
 use vaultquake_scenario::{Node, Notes, map};
-use vaultquake_twin::timing::{election_s, multiplier};
 
 /// The limit of a blueprint.
 const NODES_MAX: usize = 9;

@@ -3,8 +3,8 @@
 use crate::equipment::Equipment;
 use crate::testing::{AGENT, HAPROXY, RAFT, SOUND, equipped, variant, variant_on};
 use crate::variant::Variant;
-use vaultquake_driver::load_scenarios::load_scenarios;
-use vaultquake_intake::Event;
+use vaultquake_core::load_scenarios::load_scenarios;
+use vaultquake_inspect::intake::Event;
 
 const POSTGRES: (&str, &str) = (
     "vault.hcl",

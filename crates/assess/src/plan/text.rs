@@ -8,7 +8,7 @@ use crate::events::describe;
 use crate::words::capitalised;
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
-use vaultquake_intake::{AuditDevice, Deployment, Event, Rules};
+use vaultquake_inspect::intake::{AuditDevice, Deployment, Event, Rules};
 use vaultquake_model::{InvariantId, ObjectiveId, Rate, Route, Span, Step, Storage, Workload};
 use vaultquake_scenario::{Node, Notes, map, step_node};
 
@@ -48,7 +48,7 @@ impl Writer<'_> {
 
     /// Their indexes among the hosts.
     pub fn non_voter_places(&self) -> Vec<usize> {
-        vaultquake_twin::non_voters::places(
+        vaultquake_inspect::twin::non_voters::places(
             self.deployment,
             self.hosts,
             self.deployment.facts.node_count().into(),

@@ -4,7 +4,7 @@
 
 use super::given::GivenFile;
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_intake::difference_at;
+use vaultquake_inspect::intake::difference_at;
 use vaultquake_model::FileDifference;
 
 /// Shorter words differ by one letter on purpose, as `a` and `b` or `eu` and `us` do.
@@ -78,7 +78,7 @@ fn is_typo(one: &str, other: &str) -> bool {
 mod tests {
     use super::*;
     use crate::plan::given::Owner;
-    use vaultquake_intake::Source;
+    use vaultquake_inspect::intake::Source;
 
     #[test]
     fn a_slip_of_one_letter_is_doubted_and_a_series_is_not() {

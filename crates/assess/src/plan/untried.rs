@@ -1,6 +1,6 @@
 //! What the files ask for and no drill does.
 
-use vaultquake_intake::{Backup, Code, Deployment, Fact, difference_at};
+use vaultquake_inspect::intake::{Backup, Code, Deployment, Fact, difference_at};
 use vaultquake_model::FileDifference;
 
 pub fn differences(deployment: &Deployment) -> Vec<FileDifference> {

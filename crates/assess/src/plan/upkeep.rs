@@ -7,7 +7,7 @@ use super::Drill;
 use super::choice::Choice::{self, Impossible, NotNeeded};
 use super::choice::{Fault, at, healed_after, node, step};
 use crate::events::describe;
-use vaultquake_intake::{AuditDevice, Deployment, Event, RotationEffect};
+use vaultquake_inspect::intake::{AuditDevice, Deployment, Event, RotationEffect};
 use vaultquake_model::{
     Autopilot, FaultKind, FileDifference, SealToken, Span, Step, Supervisor, Target, When, Workload,
 };

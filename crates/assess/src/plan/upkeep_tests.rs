@@ -3,8 +3,8 @@
 use crate::reading::DrillResult;
 use crate::testing::{HAPROXY, RAFT, SOUND, outage, variant};
 use crate::variant::Variant;
-use vaultquake_driver::load_scenarios::load_scenarios;
-use vaultquake_intake::{Code, Event};
+use vaultquake_core::load_scenarios::load_scenarios;
+use vaultquake_inspect::intake::{Code, Event};
 
 const RELOAD: &str = "ExecReload=/bin/kill --signal HUP $MAINPID";
 const AUDIT: (&str, &str) =

@@ -4,7 +4,7 @@ use crate::assessment::{Comparison, Forecast, Metric, Outcome, Risk, TriedFix};
 use crate::events::describe;
 use crate::variant::Variant;
 use crate::words::duration;
-use vaultquake_intake::{Code, Event};
+use vaultquake_inspect::intake::{Code, Event};
 
 pub fn add_evidence(risks: &mut [Risk], variant: &Variant, forecast: &Forecast) {
     let Some(risk) = risks.iter_mut().find(|risk| risk.code == Code::DeadVoters) else { return };

@@ -3,7 +3,7 @@
 use crate::assessment::Risk;
 use crate::variant::{FailedSetup, Variant};
 use crate::words::capitalised;
-use vaultquake_intake::{Code, Harm};
+use vaultquake_inspect::intake::{Code, Harm};
 
 /// One risk for each cause. The same mistake often shows under the name of each node.
 pub fn risks(variant: &Variant) -> Vec<Risk> {

@@ -4,7 +4,7 @@ use crate::assessment::{Forecast, Risk};
 use crate::reading::DrillResult;
 use crate::variant::Variant;
 use crate::words::duration;
-use vaultquake_intake::Code;
+use vaultquake_inspect::intake::Code;
 
 /// Whether it keeps its own words and its harm, and does not become the cause of a measured risk.
 pub fn stands_alone(risk: &Risk, variant: &Variant) -> bool {

@@ -7,7 +7,7 @@ use crate::forecast::{Blocker, blockers, person_s};
 use crate::reading::ClientFailure;
 use crate::variant::Variant;
 use crate::words::{about, capitalised, duration, listed};
-use vaultquake_intake::{
+use vaultquake_inspect::intake::{
     Client, Code, Deployment, Event, Finding, FixKind, Harm, Monitoring, Route, SourceLocation,
 };
 
@@ -338,7 +338,7 @@ fn slow_failover(variant: &Variant, forecast: &Forecast) -> Option<Risk> {
     let limit_s = deployment.promises.failover.map(|limit| limit.0.as_secs_f64());
     let too_slow = costs.iter().find(|cost| limit_s.is_some_and(|limit_s| cost.measured_s.typical > limit_s));
     let shown = too_slow.or(costs.first())?;
-    let fixes = vaultquake_intake::fixes(deployment).into_iter();
+    let fixes = vaultquake_inspect::intake::fixes(deployment).into_iter();
     let is_about_it = |kind: &FixKind| matches!(kind, FixKind::FasterElection | FixKind::BalancerChecks);
     let locations: Vec<_> = fixes.filter(|fix| is_about_it(&fix.kind)).map(|fix| fix.location).collect();
     let month_s: f64 = costs.iter().map(|cost| cost.per_month * cost.measured_s.typical).sum();

@@ -16,10 +16,10 @@ use crate::assessment::{Forecast, Risk};
 use crate::variant::Variant;
 use crate::violations;
 use crate::words::listed;
-use vaultquake_configcheck::Severity;
-use vaultquake_driver::accept_file::AcceptedFinding;
-use vaultquake_intake::{Code, Finding, Harm, SourceLocation};
-use vaultquake_rules::guesses_of;
+use vaultquake_core::accept_file::AcceptedFinding;
+use vaultquake_input::configcheck::Severity;
+use vaultquake_inspect::intake::{Code, Finding, Harm, SourceLocation};
+use vaultquake_inspect::rules::guesses_of;
 
 /// The findings that only make a failover longer.
 const SLOW_BY_FILES: [Code; 2] = [Code::SlowFailover, Code::BalancerChecksSlowly];

@@ -5,7 +5,7 @@ use crate::plan::SCRAPE_FILE;
 use crate::variant::Variant;
 use crate::words::capitalised;
 use std::collections::BTreeMap;
-use vaultquake_intake::{Code, Harm};
+use vaultquake_inspect::intake::{Code, Harm};
 
 /// A busy machine or a single fault can look the same, so three of four runs must agree.
 pub fn risks(variant: &Variant) -> Vec<Risk> {

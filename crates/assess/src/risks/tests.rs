@@ -4,7 +4,7 @@ use super::*;
 use crate::forecast::forecast;
 use crate::reading::{ClientFailure, ClientResult, DrillResult};
 use crate::testing::{AGENT, HAPROXY, RAFT, SOUND, outage, variant};
-use vaultquake_intake::Event;
+use vaultquake_inspect::intake::Event;
 
 /// The ids of the risks if every drill has an outage of a second, apart from what `change` does to it.
 fn measured(variant: &Variant, change: impl Fn(Event, &mut DrillResult)) -> Vec<String> {

@@ -4,8 +4,8 @@ use crate::assessment::{Risk, Standing, Topic};
 use crate::statements::Statements;
 use crate::variant::Variant;
 use crate::words::{about, capitalised, duration};
-use vaultquake_intake::running::{LeaseGrowth, Record, api_location};
-use vaultquake_intake::{Code, Harm, LEASES_MAX};
+use vaultquake_inspect::intake::running::{LeaseGrowth, Record, api_location};
+use vaultquake_inspect::intake::{Code, Harm, LEASES_MAX};
 use vaultquake_model::{Fill, Span, thousands};
 
 const DAY_S: f64 = 86_400.0;

@@ -12,8 +12,8 @@ use crate::variant::Variant;
 use crate::words::{about, duration};
 use growth::Growth;
 use jiff::{SignedDuration, Timestamp};
-use vaultquake_intake::running::{Record, api_location};
-use vaultquake_intake::{Code, Event, Harm};
+use vaultquake_inspect::intake::running::{Record, api_location};
+use vaultquake_inspect::intake::{Code, Event, Harm};
 use vaultquake_model::{Product, counted};
 
 /// A shorter time to load is lost in the scatter of an election.

@@ -4,8 +4,8 @@ use crate::assessment::{Forecast, Past, PastIncident, Risk, Standing, Topic};
 use crate::rates::MONTH_S;
 use crate::statements::Statements;
 use crate::words::{availability, duration, listed};
-use vaultquake_intake::running::{History, Incident, Record, api_location};
-use vaultquake_intake::{Code, Harm};
+use vaultquake_inspect::intake::running::{History, Incident, Record, api_location};
+use vaultquake_inspect::intake::{Code, Harm};
 use vaultquake_model::counted;
 
 /// Election timers are random between one and two timeouts, so an outage can be this much longer than that of

@@ -14,7 +14,7 @@
 //! * **No route is better than a firewall.** Requests fail at once and do not hang. The kernel is queried for
 //!   its network interfaces before each start of a server ([`sealed_off`]), and anything but `lo` is an
 //!   error.
-//! * **One optional exception:** a relay to the KMS that unseals the copy (`rehearsal::kms`).
+//! * **One optional exception:** a relay to the KMS that unseals the copy (`rehearse::kms`).
 //! * **Ordinary users** get the right to do this from a user namespace, if the kernel allows one.
 
 mod core_dumps;

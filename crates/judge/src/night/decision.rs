@@ -7,11 +7,11 @@ use super::evidence::{ItemRuns, Night, NightRun};
 use super::findings::{Classified, has_grown};
 use super::promises::JudgedPromise;
 use super::tallies::NightTally;
+use vaultquake_model::policy::{Observation, decide};
 use vaultquake_model::{
     BenchmarkOutcome, BenchmarkRow, CheckOutcome, Excuse, FailOn, FindingKind, FindingStatus, LeftOutFor,
     NightFinding, PromiseStatus, SloReport, SuiteEnd, SuiteItem, UsedExcuse, Verdict, counted,
 };
-use vaultquake_policy::{Observation, decide};
 
 /// One in this many scenarios may have no verdict.
 const SCENARIOS_PER_UNDECIDED: usize = 10;

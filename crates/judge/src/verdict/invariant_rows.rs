@@ -16,11 +16,11 @@ use rayon::prelude::*;
 use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use vaultquake_model::error::Result;
+use vaultquake_model::policy::Observation;
 use vaultquake_model::{
     Application, Breakage, CheckOutcome, Event, Excuse, InvariantId, InvariantRow, NodeEnded, Verdict,
     Violation, ViolationCode as Code, is_invalidated_by_restore,
 };
-use vaultquake_policy::Observation;
 
 pub(super) const AFTER_A_RESTORE: &str =
     "not judged: a restore takes back what was acknowledged after the snapshot";

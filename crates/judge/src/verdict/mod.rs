@@ -3,7 +3,7 @@
 //! facts, checkers and objectives.
 //!
 //! * **Checkers and objectives say what they saw.** `invariant_rows`, `objective_rows` and `recovery` turn
-//!   that into observations, and claim the excuses for which the run has evidence. The crate `policy`
+//!   that into observations, and claim the excuses for which the run has evidence. `model::policy`
 //!   decides.
 //! * **A single stall** does not invalidate a run. The harness has failed to keep its schedule when more than
 //!   a tenth of all operations were sent late. Latencies and outages, which a stall would falsify, are
@@ -58,12 +58,12 @@ use crate::objectives;
 use busy_machine::BusyMachine;
 use invariant_rows::{InvariantRows, invariant_rows};
 use objective_rows::{Circumstances, objective_rows};
+use vaultquake_model::policy::{Decision, Observation, decide};
 use vaultquake_model::record::{RunSource, SavedRun};
 use vaultquake_model::{
     Application, Budget, ChartData, CheckOutcome, Control, Event, Excuse, InvariantRow, ObjectiveId,
     ObjectiveRow, PhaseRow, Rehearsal, RunResult, Verdict,
 };
-use vaultquake_policy::{Decision, Observation, decide};
 
 const RESULT_VERSION: u32 = 1;
 /// The evidence for the excuse `not-under-test`.

@@ -7,11 +7,11 @@ use crate::facts::Facts;
 use crate::invariants::unjudged;
 use crate::objectives::{self, LostWrites, Promise};
 use rayon::prelude::*;
+use vaultquake_model::policy::Observation;
 use vaultquake_model::{
     CheckOutcome, Excuse, InvariantId, InvariantRow, ObjectiveId, ObjectiveRow, Phase, ServiceLevel, Verdict,
     is_exercised, is_invalidated_by_restore,
 };
-use vaultquake_policy::Observation;
 
 /// These count the violations of an invariant, which decide by themselves.
 const RESTATING: [ObjectiveId; 3] =

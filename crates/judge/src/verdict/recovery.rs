@@ -4,8 +4,8 @@
 use super::objective_rows::Circumstances;
 use crate::facts::Facts;
 use crate::objectives::recovery_of_running_nodes;
+use vaultquake_model::policy::Observation;
 use vaultquake_model::{CheckOutcome, Excuse, Load, ObjectiveId, ObjectiveRow, SUCCESSES_MIN, Verdict};
-use vaultquake_policy::Observation;
 
 /// `None` unless the run shows that the cluster did not recover in time. The row of the redundancy then
 /// decides, if it has failed. `run_validity` has the sentences.

@@ -9,8 +9,8 @@ use k8s_openapi::api::core::v1::{EnvVar, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use serde_json::json;
 use vaultquake_input::client_path::{SECRET_FILE, TOKEN_FILE};
-use vaultquake_kubecheck::installation::Installation;
-use vaultquake_kubecheck::resources::{labels, name};
+use vaultquake_inspect::kubecheck::installation::Installation;
+use vaultquake_inspect::kubecheck::resources::{labels, name};
 use vaultquake_model::PODS_PER_CLIENT;
 
 /// The value of our label.
@@ -123,7 +123,7 @@ mod tests {
     use super::*;
     use std::os::unix::fs::PermissionsExt;
     use std::process::Command;
-    use vaultquake_kubecheck::resources::Resources;
+    use vaultquake_inspect::kubecheck::resources::Resources;
 
     fn pod() -> Pod {
         let objects = "kind: StatefulSet\nmetadata: { name: v }\nspec: { template: { metadata: { labels: { \

@@ -24,8 +24,8 @@ use std::net::{IpAddr, SocketAddr};
 use tokio::io::{AsyncBufReadExt, AsyncRead, AsyncWrite, AsyncWriteExt, BufReader};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinSet;
-use vaultquake_kubecheck::installation::Installation;
-use vaultquake_kubecheck::resources::{Resources, items};
+use vaultquake_inspect::kubecheck::installation::Installation;
+use vaultquake_inspect::kubecheck::resources::{Resources, items};
 use vaultquake_model::{PodCommand, PodReport};
 
 /// Carries out the commands in `input` until it ends, and then removes everything. `server` is one of the

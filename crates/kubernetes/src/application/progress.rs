@@ -4,7 +4,7 @@
 use crate::runner::pod_state::phrase;
 use k8s_openapi::api::core::v1::{ContainerStateTerminated, ContainerStatus, Pod};
 use k8s_openapi::jiff::Timestamp;
-use vaultquake_kubecheck::resources::items;
+use vaultquake_inspect::kubecheck::resources::items;
 
 /// From here on, an exit code says that the program could not be run, or that a signal ended it.
 const NOT_ITS_OWN_EXIT: i32 = 126;

@@ -5,7 +5,7 @@ use crate::runner::admission::{amount, covers, left};
 use k8s_openapi::api::core::v1::{Container, PodSpec};
 use std::sync::Arc;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
-use vaultquake_kubecheck::resources::{Resources, name, need_of_pod};
+use vaultquake_inspect::kubecheck::resources::{Resources, name, need_of_pod};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

@@ -8,7 +8,7 @@ use crate::rbac_role::APPLICATION;
 use k8s_openapi::api::core::v1::{Pod, Secret, ServiceAccount};
 use kube::api::DeleteParams;
 use std::time::{Duration, Instant};
-use vaultquake_kubecheck::resources::{Object, label, name};
+use vaultquake_inspect::kubecheck::resources::{Object, label, name};
 
 const GONE_WITHIN: Duration = Duration::from_secs(15);
 const LOOK_EVERY: Duration = Duration::from_millis(500);

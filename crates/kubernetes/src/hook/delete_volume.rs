@@ -5,7 +5,7 @@ use super::{container_of, only, pod, uid, watch};
 use crate::api::{KubeApi, KubeError};
 use k8s_openapi::api::core::v1::{Container, PersistentVolumeClaim, Pod, VolumeMount};
 use std::path::Path;
-use vaultquake_kubecheck::resources::{items, name};
+use vaultquake_inspect::kubecheck::resources::{items, name};
 
 /// The claim with the server's data. The error says why it is not certain which one that is.
 fn data_claim<'p>(pod: &'p Pod, server: &Container) -> Result<&'p str, &'static str> {

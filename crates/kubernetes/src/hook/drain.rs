@@ -8,7 +8,7 @@ use kube::ResourceExt;
 use kube::api::ListParams;
 use serde_json::{Value, json};
 use std::time::{Duration, Instant};
-use vaultquake_kubecheck::resources::{items, label, name, node_of};
+use vaultquake_inspect::kubecheck::resources::{items, label, name, node_of};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

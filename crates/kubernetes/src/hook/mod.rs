@@ -17,8 +17,8 @@ use k8s_openapi::api::core::v1::{Container, ContainerStatus, Namespace, Pod};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{ObjectMeta, OwnerReference};
 use kube::api::{DeleteParams, EvictParams, Preconditions};
 use std::time::{Duration, Instant};
-use vaultquake_kubecheck::installation::server_of;
-use vaultquake_kubecheck::resources::{Object, items, label, name, node_of};
+use vaultquake_inspect::kubecheck::installation::server_of;
+use vaultquake_inspect::kubecheck::resources::{Object, items, label, name, node_of};
 
 /// The label of a namespace whose pods may be harmed. Its value is the id of the cluster.
 pub const DISPOSABLE: &str = "vaultquake-disposable";

@@ -9,7 +9,7 @@ use k8s_openapi::api::networking::v1::{
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::{LabelSelector, LabelSelectorRequirement};
 use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
-use vaultquake_kubecheck::resources::{items, label, labels, name, selects};
+use vaultquake_inspect::kubecheck::resources::{items, label, labels, name, selects};
 
 const POD_NAME: &str = "statefulset.kubernetes.io/pod-name";
 const CLUSTER_PORT: i32 = 8201;

@@ -7,8 +7,8 @@ use k8s_openapi::api::apps::v1::StatefulSet;
 use k8s_openapi::api::core::v1::Pod;
 use kube::api::{Patch, PatchParams};
 use serde_json::json;
-use vaultquake_kubecheck::installation::Installation;
-use vaultquake_kubecheck::resources::{Resources, items, label};
+use vaultquake_inspect::kubecheck::installation::Installation;
+use vaultquake_inspect::kubecheck::resources::{Resources, items, label};
 use vaultquake_model::error::Error;
 
 /// The image that an upgrade to `version` installs. Refuses an upgrade that would not go one pod at a time.

@@ -10,7 +10,7 @@ use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
 use kube::ResourceExt;
 use serde_json::json;
 use std::collections::BTreeSet;
-use vaultquake_kubecheck::resources::label;
+use vaultquake_inspect::kubecheck::resources::label;
 
 /// An account that this run has created.
 pub(super) struct RunnerAccount {

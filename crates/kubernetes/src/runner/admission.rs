@@ -5,8 +5,8 @@ use k8s_openapi::api::core::v1::{
 };
 use k8s_openapi::apimachinery::pkg::api::resource::Quantity;
 use std::collections::BTreeMap;
-use vaultquake_kubecheck::installation::{Installation, server_of};
-use vaultquake_kubecheck::resources::{Labels, Resources, fulfils, items, number};
+use vaultquake_inspect::kubecheck::installation::{Installation, server_of};
+use vaultquake_inspect::kubecheck::resources::{Labels, Resources, fulfils, items, number};
 
 pub const MIB: u64 = 1 << 20;
 /// The user of distroless images, for servers that run as root or name no user.

@@ -36,8 +36,8 @@ use program_bundle::compress;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use tokio::task::JoinSet;
-use vaultquake_kubecheck::installation::Installation;
-use vaultquake_kubecheck::resources::{Labels, labels, name, node_of};
+use vaultquake_inspect::kubecheck::installation::Installation;
+use vaultquake_inspect::kubecheck::resources::{Labels, labels, name, node_of};
 
 const RUNS_WITHIN: Duration = Duration::from_secs(180);
 /// A cluster autoscaler looks for pods without a node every ten seconds.

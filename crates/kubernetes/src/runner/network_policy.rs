@@ -6,8 +6,8 @@ use k8s_openapi::api::discovery::v1::EndpointSlice;
 use k8s_openapi::api::networking::v1::NetworkPolicy;
 use serde_json::{Value, json};
 use std::net::{IpAddr, SocketAddr};
-use vaultquake_kubecheck::installation::Installation;
-use vaultquake_kubecheck::resources::{Labels, items, label, labels, name, selects};
+use vaultquake_inspect::kubecheck::installation::Installation;
+use vaultquake_inspect::kubecheck::resources::{Labels, items, label, labels, name, selects};
 
 /// Says which policies keep the runner pod in, and ends with the command that lets it through. `service` is
 /// the address at which it expects the API server.
@@ -138,7 +138,7 @@ fn to_servers(servers: &Installation) -> NetworkPolicy {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_kubecheck::resources::Resources;
+    use vaultquake_inspect::kubecheck::resources::Resources;
 
     const SERVERS: &str = "kind: StatefulSet\nmetadata: { name: v, namespace: '2024' }\nspec: { selector: { \
                            matchLabels: { app: 'no' } }, template: { spec: { containers: [{ name: vault }] \

@@ -7,7 +7,7 @@ use crate::hook::OURS;
 use crate::rbac_role::{ACCOUNT, RUNNER};
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::json;
-use vaultquake_kubecheck::installation::Installation;
+use vaultquake_inspect::kubecheck::installation::Installation;
 use vaultquake_model::error::Result;
 
 pub const CONTAINER: &str = "runner";
@@ -112,7 +112,7 @@ pub fn manifest(name: &str, servers: &Installation, placement: &Placement) -> Re
 #[cfg(test)]
 mod tests {
     use super::*;
-    use vaultquake_kubecheck::resources::Resources;
+    use vaultquake_inspect::kubecheck::resources::Resources;
 
     #[test]
     fn the_pod_fits_its_namespace_and_the_patch_has_the_last_word() {

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::Pod;
 use serde_json::{Map, Value, json};
-use vaultquake_kubecheck::manifests;
+use vaultquake_inspect::kubecheck::manifests;
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

@@ -2,7 +2,7 @@
 
 use k8s_openapi::api::core::v1::{ContainerStatus, Event, Node, Pod};
 use std::collections::BTreeSet;
-use vaultquake_kubecheck::resources::{items, label};
+use vaultquake_inspect::kubecheck::resources::{items, label};
 
 pub const ARCH: &str = "kubernetes.io/arch";
 

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use vaultquake_cluster::backend::ClusterView;
 use vaultquake_cluster::hosts::{Host, Relay};
 use vaultquake_cluster::services::{NODE_LABEL, SCRAPE_EVERY, Scraping};
-use vaultquake_configcheck::{Address, EditedFile};
+use vaultquake_input::configcheck::{Address, EditedFile};
 use vaultquake_model::error::Result;
 use vaultquake_model::{ConfigFile, FileDifference, Labels, Scenario, prometheus_duration};
 
@@ -147,7 +147,7 @@ impl Placing<'_> {
             self.note(false, "Prometheus got a valid token.".into(), "the policy and the lifetime of yours");
         }
         if let Some(path) = job["basic_auth"]["password_file"].as_str() {
-            self.host.files.write(path, vaultquake_configcheck::STAND_IN_SECRET)?;
+            self.host.files.write(path, vaultquake_input::configcheck::STAND_IN_SECRET)?;
         }
         let Some(tls) = job.get_mut("tls_config").and_then(Value::as_object_mut) else { return Ok(()) };
         let mut paths = CertificatePaths::new();

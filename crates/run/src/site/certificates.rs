@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use vaultquake_client::certificates::Identity;
 use vaultquake_cluster::hosts::Host;
-use vaultquake_configcheck::{EditedFile, STAND_IN_SECRET};
+use vaultquake_input::configcheck::{EditedFile, STAND_IN_SECRET};
 use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::FileDifference;
 

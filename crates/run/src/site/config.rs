@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 use std::path::Path;
-use vaultquake_configcheck::{Address, EditedFile, asks_for_no_vote};
+use vaultquake_input::configcheck::{Address, EditedFile, asks_for_no_vote};
 use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::error::{Context, Result};
 

@@ -273,9 +273,10 @@ fn layout(
         let is_non_voter = !scenario.votes(&vaultquake_model::NodeId(format!("n{number}")));
         let has_retry_join = config.options().iter().any(|option| option.name() == "retry_join");
         if is_non_voter && has_retry_join && !config.joins_without_vote() {
-            config
-                .environment
-                .insert(format!("VAULT_{}", vaultquake_configcheck::NON_VOTER_VARIABLE), "true".into());
+            config.environment.insert(
+                format!("VAULT_{}", vaultquake_input::configcheck::NON_VOTER_VARIABLE),
+                "true".into(),
+            );
             let done = "A variable made a node join without a vote, which its files do not ask for.";
             let difference =
                 FileDifference::minor(done, "whether yours stays a non-voter when it joins again");

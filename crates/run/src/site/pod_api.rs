@@ -5,7 +5,7 @@ use super::surroundings::Site;
 use std::sync::Arc;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use vaultquake_cluster::hosts::{Host, Relay};
-use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_input::configcheck::STAND_IN_SECRET;
 use vaultquake_model::FileDifference;
 use vaultquake_model::error::Result;
 

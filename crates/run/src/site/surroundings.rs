@@ -14,7 +14,7 @@ use std::sync::{Arc, Mutex, OnceLock};
 use tokio_rustls::TlsAcceptor;
 use vaultquake_client::certificates::RunCa;
 use vaultquake_cluster::hosts::{Host, Network, Relay};
-use vaultquake_configcheck::{Address, EditedFile};
+use vaultquake_input::configcheck::{Address, EditedFile};
 use vaultquake_model::FileDifference;
 use vaultquake_model::error::Result;
 

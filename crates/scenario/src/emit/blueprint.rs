@@ -321,7 +321,7 @@ mod tests {
     use serde_json::json;
     use std::path::Path;
     use vaultquake_model::ThingState;
-    use vaultquake_rehearsal_model::testing::moved_copy;
+    use vaultquake_model::rehearsal::testing::moved_copy;
 
     fn read(text: &str) -> vaultquake_model::Blueprint {
         blueprint_from_text(Path::new("mine.yaml"), text).unwrap_or_else(|errors| panic!("{errors}\n{text}"))

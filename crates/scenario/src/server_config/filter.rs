@@ -1,8 +1,8 @@
 //! Decides for each option of a block whether nodes get it, and notes what they do not get.
 
 use serde_json::Value;
-use vaultquake_configcheck::STAND_IN_SECRET;
-use vaultquake_configcheck::options::{self, ForNodes, for_nodes};
+use vaultquake_input::configcheck::STAND_IN_SECRET;
+use vaultquake_input::configcheck::options::{self, ForNodes, for_nodes};
 use vaultquake_input::{Attribute, Form, Hcl, typed_stanzas};
 use vaultquake_model::ConfigChangeKind::{LeftOut, Replaced};
 use vaultquake_model::{ConfigOption, ConfigValue, ServerConfig};

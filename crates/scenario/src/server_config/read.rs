@@ -6,7 +6,7 @@ use crate::error_collector::ErrorCollector;
 use crate::raw::{RawPaths, RawScenario};
 use crate::spanned::Spanned;
 use std::path::PathBuf;
-use vaultquake_configcheck::options::{CERTIFICATES, all_types};
+use vaultquake_input::configcheck::options::{CERTIFICATES, all_types};
 use vaultquake_input::{Attribute, ConfigFile, Hcl, InputError, at_home, read_server_config, typed_stanzas};
 use vaultquake_model::ConfigChangeKind::{Added, LeftOut, Replaced};
 use vaultquake_model::error::Result;

@@ -4,7 +4,7 @@
 use super::*;
 use crate::builtin::path_of;
 use crate::{Notes, as_file, load_scenario, load_scenario_with, overrides, scenario_from_text};
-use vaultquake_configcheck::options::{self, ForNodes};
+use vaultquake_input::configcheck::options::{self, ForNodes};
 use vaultquake_model::error::Result;
 use vaultquake_model::{Scenario, SealKind, ServerConfig, Storage};
 

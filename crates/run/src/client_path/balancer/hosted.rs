@@ -20,8 +20,10 @@ use tokio::time::{sleep, timeout};
 use vaultquake_cluster::backend::Node;
 use vaultquake_cluster::tasks::join_all;
 use vaultquake_cluster::tasks::spawn_in;
-use vaultquake_configcheck::{EditedFile, STAND_IN_SECRET, replace_haproxy_secrets, replace_nginx_secrets};
 use vaultquake_input::client_path::users_file;
+use vaultquake_input::configcheck::{
+    EditedFile, STAND_IN_SECRET, replace_haproxy_secrets, replace_nginx_secrets,
+};
 use vaultquake_model::error::{Error, Result};
 use vaultquake_model::{Balancer, FileDifference, NodeId, Scenario, bail};
 

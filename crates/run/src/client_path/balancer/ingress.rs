@@ -10,8 +10,8 @@ use std::net::{Ipv4Addr, SocketAddr, TcpListener};
 use std::sync::Arc;
 use vaultquake_client::{Client, DefaultHeaders, Endpoint, TlsMaterial};
 use vaultquake_cluster::hosts::{Host, Relay};
-use vaultquake_configcheck::Address;
 use vaultquake_input::Hcl;
+use vaultquake_input::configcheck::Address;
 use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, Route, Scenario, bail};
 

@@ -2,7 +2,7 @@
 
 use crate::site::{CertificatePaths, Pem};
 use std::collections::{BTreeMap, BTreeSet};
-use vaultquake_configcheck::Address;
+use vaultquake_input::configcheck::Address;
 use vaultquake_model::FileDifference;
 
 /// The group ffdhe2048 of RFC 7919.

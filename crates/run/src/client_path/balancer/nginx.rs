@@ -7,8 +7,8 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 use vaultquake_cluster::hosts::Host;
 use vaultquake_cluster::machine::run_program;
-use vaultquake_configcheck::EditedFile;
 use vaultquake_input::client_path::{Directive, NginxRoute, is_in};
+use vaultquake_input::configcheck::EditedFile;
 use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, Program, bail};
 

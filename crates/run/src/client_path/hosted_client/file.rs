@@ -1,8 +1,8 @@
 //! A client's configuration with its templates, and the few edits that a run needs.
 
 use serde_json::{Value, json};
-use vaultquake_configcheck::EditedFile;
-use vaultquake_configcheck::agent::{
+use vaultquake_input::configcheck::EditedFile;
+use vaultquake_input::configcheck::agent::{
     SecretRequest, Template, replace_agent_secrets, replace_template_secrets, template_stanzas,
 };
 use vaultquake_input::{Attribute, Form, Hcl};

@@ -5,7 +5,7 @@ use crate::site::{Site, certificate_paths, provide};
 use std::collections::BTreeSet;
 use vaultquake_client::certificates::Identity;
 use vaultquake_cluster::hosts::{Host, inside};
-use vaultquake_configcheck::agent::commands;
+use vaultquake_input::configcheck::agent::commands;
 use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, bail};
 

@@ -14,8 +14,8 @@ use tokio_rustls::{TlsAcceptor, TlsConnector};
 use vaultquake_client::{Endpoint, TlsMaterial, TlsVersions};
 use vaultquake_cluster::hosts::{Host, Relay, Stream};
 use vaultquake_cluster::machine::socket_path;
-use vaultquake_configcheck::{Address, is_near_miss};
 use vaultquake_input::Hcl;
+use vaultquake_input::configcheck::{Address, is_near_miss};
 use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, bail};
 

@@ -8,8 +8,8 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 use vaultquake_client::{Client, wait_until};
 use vaultquake_cluster::bootstrap::add_database_role;
-use vaultquake_configcheck::agent::SecretRequest;
 use vaultquake_input::client_path::{ApplicationSecrets, parse_secrets};
+use vaultquake_input::configcheck::agent::SecretRequest;
 use vaultquake_model::error::Result;
 use vaultquake_model::{Application, ClientSetup, FileDifference, RealTtls, RunningClient, Span, bail};
 

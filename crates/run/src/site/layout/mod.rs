@@ -12,7 +12,7 @@ use super::certificates::certificate_paths;
 use super::config::{NodeConfig, host_name};
 use super::copies::{copy, copy_variables, first_label, following, is_address};
 use std::cmp::Reverse;
-use vaultquake_configcheck::{EditedFile, replace_hcl_secrets};
+use vaultquake_input::configcheck::{EditedFile, replace_hcl_secrets};
 use vaultquake_model::error::Result;
 use vaultquake_model::{ConfigFile, FileDifference, NodeHost};
 

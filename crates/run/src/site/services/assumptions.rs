@@ -5,7 +5,7 @@ use crate::site::config::Stanza;
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
-use vaultquake_configcheck::Address;
+use vaultquake_input::configcheck::Address;
 use vaultquake_model::FileDifference;
 
 /// Vault and Consul have these for Raft, gossip, gRPC and DNS.

@@ -4,8 +4,8 @@ use super::assumptions::Assumptions;
 use crate::site::config::NodeConfig;
 use serde_json::Value;
 use std::net::IpAddr;
-use vaultquake_configcheck::STAND_IN_SECRET;
 use vaultquake_input::Hcl;
+use vaultquake_input::configcheck::STAND_IN_SECRET;
 use vaultquake_model::FileDifference;
 use vaultquake_model::error::Result;
 

@@ -10,7 +10,7 @@ use std::sync::{Arc, Mutex};
 use tokio::net::TcpStream;
 use tokio_rustls::TlsAcceptor;
 use vaultquake_cluster::hosts::{Host, Relay, Stream};
-use vaultquake_configcheck::Address;
+use vaultquake_input::configcheck::Address;
 use vaultquake_model::error::Result;
 
 #[derive(Default)]

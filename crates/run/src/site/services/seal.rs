@@ -6,7 +6,7 @@ use crate::site::config::{NodeConfig, Stanza, address};
 use std::sync::Arc;
 use vaultquake_cluster::machine::Sha256;
 use vaultquake_cluster::services::SealKms;
-use vaultquake_configcheck::STAND_IN_SECRET;
+use vaultquake_input::configcheck::STAND_IN_SECRET;
 use vaultquake_input::{Attribute, Hcl};
 use vaultquake_model::error::Result;
 use vaultquake_model::{FileDifference, NodeHost, bail};

@@ -11,7 +11,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, copy_bidirectional};
 use tokio::net::TcpStream;
 use vaultquake_cluster::hosts::Stream;
 use vaultquake_cluster::services::{PostgresStore, StorageAccess};
-use vaultquake_configcheck::{Address, STAND_IN_SECRET};
+use vaultquake_input::configcheck::{Address, STAND_IN_SECRET};
 use vaultquake_model::bail;
 use vaultquake_model::error::Result;
 

@@ -2,7 +2,7 @@
 
 use super::assumptions::Assumptions;
 use super::*;
-use vaultquake_configcheck::{Address, EditedFile};
+use vaultquake_input::configcheck::{Address, EditedFile};
 use vaultquake_model::{ConfigFile, NodeHost};
 
 fn file(text: &str) -> ConfigFile {

@@ -1,7 +1,0 @@
-//! Carries out `check` and `kube check`, and writes findings as SARIF.
-//!
-//! Internal: the library is the crate `vaultquake`.
-
-pub mod check_config;
-pub mod check_deployment;
-pub mod sarif;
