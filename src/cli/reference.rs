@@ -1,8 +1,8 @@
 //! Generates the reference of the book from the code, and checks that `docs/reference` is current.
 //! `VAULTQUAKE_UPDATE_DOCS=1 cargo test --lib reference` renews it.
 
+use crate::cli::args;
 use serde_json::Value;
-use vaultquake_core::cli::args::help;
 use vaultquake_core::cli::commands::scenarios::shipped;
 use vaultquake_input::configcheck::Code;
 use vaultquake_model::{
@@ -174,7 +174,7 @@ fn scenarios() -> String {
 #[test]
 fn the_reference_is_current() {
     let pages = [
-        ("commands", "Commands", EXIT_CODES.to_owned() + &command(&help::command(), "vaultquake")),
+        ("commands", "Commands", EXIT_CODES.to_owned() + &command(&args::definition(), "vaultquake")),
         ("keys", "Keys of the files", keys()),
         ("faults", "Faults and workloads", faults()),
         ("rows", "Rows of a result", rows()),

@@ -13,6 +13,7 @@ use vaultquake_core::progress_output::Console;
 use vaultquake_core::resolve_server::resolve_server;
 use vaultquake_core::server_under_test::ServerUnderTest;
 use vaultquake_core::storage::{check_consul, needs_postgres};
+use vaultquake_core::tools::NoTools;
 use vaultquake_core::upgrade_versions::resolve_versions;
 use vaultquake_model::{Scenario, Server};
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, Stop, StopReason};
@@ -96,8 +97,8 @@ impl Run {
         let failed = |error: CommandError| Error::new(error.why);
         let mut target = match backend {
             Some((backend, server)) => ServerUnderTest::new(backend, server, Vec::new(), None),
-            None if upgrades => resolve_versions(&options, &mut |_| {}).map_err(failed)?,
-            None => resolve_server(&options, &mut |_| {}).map_err(failed)?,
+            None if upgrades => resolve_versions(&options, &NoTools, &mut |_| {}).map_err(failed)?,
+            None => resolve_server(&options, &NoTools, &mut |_| {}).map_err(failed)?,
         };
         if needs_postgres(&planned.scenario, &options) {
             target.find_postgres(&mut |_| {}).map_err(failed)?;
@@ -110,7 +111,8 @@ impl Run {
         let _machine = lock::exclusive(&mut |_| {}).map_err(Error::new)?;
         let seed = options.seed.or(planned.scenario.seed).unwrap_or_else(|| rand::random_range(1..1_000_000));
         let job = Job { position: 0, planned: &planned, seed };
-        let invocation = Invocation { options: &options, snapshot: None, terminal: &Console::silent() };
+        let invocation =
+            Invocation { options: &options, snapshot: None, terminal: &Console::silent(), tools: &NoTools };
         match execute_run(invocation, &job, &target, &ParallelRuns::none(), stop) {
             RunOutcome::Judged { harness_failed: None, folder, .. } => Report::open(folder),
             RunOutcome::Judged { harness_failed: Some(reason), folder, .. } => {

@@ -1,9 +1,9 @@
 //! Gets the record of a running cluster: from the cluster itself, from a file or from a bundle.
 
+use crate::options::AssessOptions;
 use std::path::{Path, PathBuf};
 use vaultquake_core::attach::Connection;
 use vaultquake_core::error::{CommandError, usage};
-use vaultquake_core::options::AssessOptions;
 use vaultquake_core::progress_output::Console;
 use vaultquake_core::runtime::runtime;
 use vaultquake_inspect::collect::{

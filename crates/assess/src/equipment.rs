@@ -1,9 +1,10 @@
 //! Finds the server that the files name, for the drills.
 
+use crate::options::AssessOptions;
 use std::path::Path;
 use vaultquake_core::error::CommandError;
 use vaultquake_core::laboratory::Laboratory;
-use vaultquake_core::options::{AssessOptions, DEFAULT_SERVER, ServerChoice};
+use vaultquake_core::options::{DEFAULT_SERVER, ServerChoice};
 use vaultquake_core::progress_output::Console;
 use vaultquake_input::configcheck::Release;
 use vaultquake_inspect::intake::{Fact, Facts, SourceLocation};

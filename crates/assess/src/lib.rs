@@ -22,6 +22,7 @@ mod experiments;
 mod forecast;
 mod inputs;
 mod logged_growth;
+pub mod options;
 mod uncertainties;
 
 mod page;

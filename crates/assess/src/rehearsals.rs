@@ -1,6 +1,7 @@
 //! The restore drill and the calendar. Each is a `rehearse` of its own, because it needs a sandbox.
 
 use crate::bench::Bench;
+use crate::options::AssessOptions;
 use serde::de::DeserializeOwned;
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
@@ -8,7 +9,6 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 use vaultquake_cluster::machine::children::die_with_parent_by;
 use vaultquake_cluster::machine::own_program;
-use vaultquake_core::options::AssessOptions;
 use vaultquake_inspect::intake::Deployment;
 use vaultquake_model::bail;
 use vaultquake_model::error::{Context, Result};

@@ -104,7 +104,7 @@ pub fn variant_on(equipment: Equipment, files: &[(&str, &str)]) -> Variant {
 pub fn accepting(keys: &str) -> Vec<AcceptedFinding> {
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, format!("accept: [{{ {keys}, reason: checked }}]")).unwrap();
-    AcceptFile::read(file.path()).unwrap().findings
+    AcceptFile::read(file.path(), None).unwrap().findings
 }
 
 /// A run whose outage ended by itself.

@@ -1,8 +1,7 @@
 //! The file of `--accept`: the findings that the operator accepts, each with a reason. Every command checks
-//! all entries, and uses those of its own kinds.
+//! the form of all entries, and uses those of its own kinds.
 
 use crate::error::{CommandError, usage};
-use crate::tools;
 use jiff::civil::Date;
 use serde_json::{Value, json};
 use serde_saphyr::Spanned;
@@ -39,6 +38,12 @@ type Entry = BTreeMap<String, Spanned<Option<String>>>;
 #[serde(deny_unknown_fields, expecting = "a mapping with the key `accept`")]
 struct RawFile {
     accept: Option<Vec<Spanned<Entry>>>,
+}
+
+/// What entries can name for `conform`. The core does not know these names.
+pub struct ConformNames {
+    pub cases: Vec<&'static str>,
+    pub laws: Vec<&'static str>,
 }
 
 #[derive(Default)]
@@ -78,13 +83,22 @@ impl AcceptFile {
 
     /// With the entries that hold on this date.
     pub fn on_date(path: Option<&Path>, date: Date) -> Result<Self, CommandError> {
+        Self::of_flag(path, date, None)
+    }
+
+    /// Also refuses a case or a law that does not exist.
+    pub fn for_conform(path: Option<&Path>, names: &ConformNames) -> Result<Self, CommandError> {
+        Self::of_flag(path, today(), Some(names))
+    }
+
+    fn of_flag(path: Option<&Path>, date: Date, names: Option<&ConformNames>) -> Result<Self, CommandError> {
         let Some(path) = path else { return Ok(Self::default()) };
-        read_yaml_with(path, |text| Self::parse_on(text, date))
+        read_yaml_with(path, |text| Self::parse_on(text, date, names))
             .map_err(|errors| usage(format!("--accept:\n{errors}")))
     }
 
-    pub fn read(path: &Path) -> Result<Self, FileErrors> {
-        read_yaml_with(path, Self::parse)
+    pub fn read(path: &Path, names: Option<&ConformNames>) -> Result<Self, FileErrors> {
+        read_yaml_with(path, |text| Self::parse_on(text, today(), names))
     }
 
     /// Gives the findings their reasons, and returns the entries that cover none.
@@ -100,10 +114,10 @@ impl AcceptFile {
 
     /// The error has the line.
     pub(crate) fn parse(text: &str) -> Result<Self, (u64, String)> {
-        Self::parse_on(text, today())
+        Self::parse_on(text, today(), None)
     }
 
-    fn parse_on(text: &str, date: Date) -> Result<Self, (u64, String)> {
+    fn parse_on(text: &str, date: Date, names: Option<&ConformNames>) -> Result<Self, (u64, String)> {
         let raw: Option<RawFile> = vaultquake_input::yaml::from_str(text).map_err(line_and_message)?;
         let mut file = Self::default();
         for entry in raw.and_then(|raw| raw.accept).into_iter().flatten() {
@@ -113,9 +127,9 @@ impl AcceptFile {
                 Ok(Some(until)) if until < date => {
                     file.ended.push(format!("line {line} of --accept ended on {until}"));
                     // Its mistakes are still reported.
-                    Self::default().add(kind, &entry.value, line)
+                    Self::default().add(kind, &entry.value, line, names)
                 }
-                Ok(_) => file.add(kind, &entry.value, line),
+                Ok(_) => file.add(kind, &entry.value, line, names),
                 Err(error) => Err(error),
             };
             added.map_err(|error| (line, error.into()))?;
@@ -123,7 +137,7 @@ impl AcceptFile {
         Ok(file)
     }
 
-    fn add(&mut self, kind: &str, entry: &Entry, line: u64) -> Result<()> {
+    fn add(&mut self, kind: &str, entry: &Entry, line: u64, names: Option<&ConformNames>) -> Result<()> {
         let get = |key: &str| entry.get(key).and_then(|it| it.value.clone());
         let filled = |key| get(key).filter(|text| !text.trim().is_empty());
         let reason = filled("reason").ok_or("say in `reason` why this is accepted")?;
@@ -162,10 +176,10 @@ impl AcceptFile {
                 });
             }
             "case" => {
-                if let Some(tools) = tools::installed() {
+                if let Some(names) = names {
                     find(
                         &name,
-                        tools.case_ids(),
+                        names.cases.iter().copied(),
                         "there is no such case",
                         "`vaultquake conform --list` lists them",
                     )?;
@@ -176,10 +190,10 @@ impl AcceptFile {
                 let Some((invariant, _)) = name.split_once(": ") else {
                     bail!("write the finding as the report does, in quotes: \"LAW: SUBJECT\"");
                 };
-                if let Some(tools) = tools::installed() {
+                if let Some(names) = names {
                     find(
                         invariant,
-                        tools.invariant_names(),
+                        names.laws.iter().copied(),
                         "there is no such law",
                         "the report lists the laws",
                     )?;
@@ -409,11 +423,11 @@ mod tests {
         let text = "accept:
             - { check: failover.mttr, at_most: 90s, until: 2027-03-31, reason: a }
             - { violation: stale-read, server: openbao@2.7.2, at_most: 3, until: 2027-03-31, reason: a }";
-        let last = AcceptFile::parse_on(text, Date::constant(2027, 3, 31)).unwrap();
+        let last = AcceptFile::parse_on(text, Date::constant(2027, 3, 31), None).unwrap();
         assert_eq!(last.violations[0].bounds.at_most, Some(3));
         assert_eq!(last.checks[0].at_most.and_then(|bound| bound.as_ms()), Some(90e3));
         assert!(last.violations.len() == 1 && last.ended.is_empty());
-        let later = AcceptFile::parse_on(text, Date::constant(2027, 4, 1)).unwrap();
+        let later = AcceptFile::parse_on(text, Date::constant(2027, 4, 1), None).unwrap();
         assert!(later.checks.is_empty() && later.violations.is_empty());
         assert_eq!(later.ended[0], "line 2 of --accept ended on 2027-03-31");
     }

@@ -14,7 +14,7 @@ use crate::runtime::PendingRun;
 use crate::server_under_test::ServerUnderTest;
 use crate::shell::shell_quote;
 use crate::snapshot_sandbox::SnapshotSandbox;
-use crate::tools;
+use crate::tools::Tools;
 use crate::write_reports::{JudgedRun, RunDetails, judge_with_details, leak};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -68,6 +68,7 @@ pub struct Invocation<'i> {
     /// With a snapshot, each run is on a copy of it.
     pub snapshot: Option<&'i dyn SnapshotSandbox>,
     pub terminal: &'i Arc<Console>,
+    pub tools: &'i dyn Tools,
 }
 
 pub fn execute_run(
@@ -77,7 +78,7 @@ pub fn execute_run(
     siblings: &ParallelRuns,
     stop: &Stop,
 ) -> RunOutcome {
-    let Invocation { options, snapshot, terminal } = invocation;
+    let Invocation { options, snapshot, terminal, tools } = invocation;
     let Job { planned, seed, .. } = *job;
     let scenario = &planned.scenario.name;
     let name = match (siblings.at_most(), options.repeat) {
@@ -131,14 +132,10 @@ pub fn execute_run(
             lines.finish();
             snapshot.run_scenario(request, &folder, stop)
         }
-        None => run_beside_nodes(PendingRun {
-            request,
-            folder: &folder,
-            started_at,
-            zero,
-            progress: lines.clone(),
-            stop,
-        }),
+        None => run_beside_nodes(
+            tools,
+            PendingRun { request, folder: &folder, started_at, zero, progress: lines.clone(), stop },
+        ),
     };
     let setup_error = match ended {
         Ok(()) => None,
@@ -216,11 +213,9 @@ pub fn execute_run(
 }
 
 /// Containers may need a runner container beside them. All other runs are in this process.
-pub(crate) fn run_beside_nodes(run: PendingRun<'_>) -> Result<(), RunError> {
-    match tools::installed() {
-        Some(tools) if matches!(run.request.backend, BackendChoice::Docker { .. }) => {
-            tools.run_on_containers(run)
-        }
+pub(crate) fn run_beside_nodes(tools: &dyn Tools, run: PendingRun<'_>) -> Result<(), RunError> {
+    match run.request.backend {
+        BackendChoice::Docker { .. } => tools.run_on_containers(run),
         _ => run.run_here(),
     }
 }

@@ -11,6 +11,7 @@ use crate::parallel_jobs::Job;
 use crate::progress_output::Console;
 use crate::resolve_server::resolve_server;
 use crate::server_under_test::ServerUnderTest;
+use crate::tools::NoTools;
 use crate::write_reports::RunDetails;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -56,7 +57,7 @@ impl Laboratory {
         console: &Console,
     ) -> Result<Self, CommandError> {
         let options = RunOptions { server, out, reuse: true, ..RunOptions::default() };
-        let mut target = resolve_server(&options, &mut |text| console.line(text))?;
+        let mut target = resolve_server(&options, &NoTools, &mut |text| console.line(text))?;
         if needs_postgres {
             target.find_postgres(&mut |text| console.line(text))?;
         }
@@ -91,7 +92,12 @@ impl Laboratory {
         crate::storage::check_consul(&planned.scenario, &self.target)?;
         find_programs(&mut planned.scenario, self.target.program.as_deref(), &SearchPath::of_this_machine())?;
         let job = Job { position: 0, planned: &planned, seed };
-        let invocation = Invocation { options: &self.options, snapshot: None, terminal: &Console::silent() };
+        let invocation = Invocation {
+            options: &self.options,
+            snapshot: None,
+            terminal: &Console::silent(),
+            tools: &NoTools,
+        };
         match execute_run(invocation, &job, &self.target, siblings, stop) {
             // A run in which the harness failed is still reported if it found a violation.
             RunOutcome::Judged { harness_failed: Some(reason), result, .. }

@@ -1,5 +1,5 @@
-//! Carries out the commands of the core: runs, suites, shrinking and attach files. It reaches the terminal
-//! only through [`frontend`], and the other tools only through [`tools`].
+//! Carries out the commands of the core: runs, suites, shrinking and attach files. They reach the terminal
+//! only through [`frontend`], and the other tools only through [`tools`]. [`cli`] reads the command line.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

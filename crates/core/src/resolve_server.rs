@@ -2,9 +2,9 @@
 
 use crate::attach::from_environment;
 use crate::error::{CommandError, usage};
-use crate::options::{Backend, RunOptions, ServerChoice};
+use crate::options::{Backend, RunOptions};
 use crate::server_under_test::{ServerUnderTest, as_process};
-use crate::tools;
+use crate::tools::Tools;
 use vaultquake_cluster::backend::attach::{connection_remarks, nodes_of, services_of};
 use vaultquake_cluster::machine::own_program;
 use vaultquake_cluster::server::ServerSpec;
@@ -14,6 +14,7 @@ use vaultquake_scenario::load_attach_file;
 
 pub fn resolve_server(
     args: &RunOptions,
+    tools: &dyn Tools,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerUnderTest, CommandError> {
     match (args.backend, &args.cluster) {
@@ -26,7 +27,7 @@ pub fn resolve_server(
         }
         (Backend::Process | Backend::Docker, Some(_)) => Err(usage("--cluster needs --backend attach")),
         (Backend::Process, None) => as_process(&args.server, progress),
-        (Backend::Docker, None) => in_containers(&args.server, progress),
+        (Backend::Docker, None) => tools.server_in_containers(&args.server, progress),
         (Backend::Attach, path) => {
             let file = match path {
                 Some(path) => load_attach_file(path).map_err(usage)?,
@@ -67,12 +68,4 @@ pub fn resolve_server(
             Ok(ServerUnderTest::new(backend, server, overrides, None))
         }
     }
-}
-
-pub(crate) fn in_containers(
-    choice: &ServerChoice,
-    progress: &mut dyn FnMut(&str),
-) -> Result<ServerUnderTest, CommandError> {
-    let tools = tools::installed().ok_or_else(|| tools::not_in_the_core("Docker"))?;
-    tools.server_in_containers(choice, progress)
 }

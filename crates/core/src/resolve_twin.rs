@@ -5,20 +5,19 @@ use crate::error::CommandError;
 use crate::interrupts::Interrupts;
 use crate::options::RunOptions;
 use crate::progress_output::Console;
-use crate::tools;
+use crate::tools::Tools;
 use crate::twin_of_run::{TwinOfRun, check_data_options};
 use std::sync::Arc;
 
 pub fn resolve_twin(
     options: &RunOptions,
+    tools: &dyn Tools,
     terminal: &Arc<Console>,
     interrupts: &Arc<Interrupts>,
 ) -> Result<TwinOfRun, CommandError> {
     let has_sources =
         options.like.is_given() || !options.config.is_empty() || options.copy.snapshot.is_some();
     if has_sources {
-        let tools =
-            tools::installed().ok_or_else(|| tools::not_in_the_core("--like, --config and --snapshot"))?;
         return tools.read_twin(options, terminal, interrupts);
     }
     check_data_options(options)?;

@@ -15,6 +15,7 @@ use crate::resolve_server::resolve_server;
 use crate::resolve_twin::resolve_twin;
 use crate::server_under_test::ServerUnderTest;
 use crate::show_plan::RunPlan;
+use crate::tools::Tools;
 use crate::twin_of_run::TwinOfRun;
 use crate::upgrade_versions::resolve_versions;
 use crate::writable_folders::check_out;
@@ -30,12 +31,12 @@ use vaultquake_scenario::estimated_duration;
 
 /// Runs the scenarios or the suite of `options`, whose paths must be resolved. Kubernetes has a `run` of its
 /// own.
-pub fn run(options: &RunOptions) -> Exit {
-    if let Some(exit) = suite::run(options) {
+pub fn run(options: &RunOptions, tools: &'static dyn Tools) -> Exit {
+    if let Some(exit) = suite::run(options, tools) {
         return exit;
     }
     match load_scenarios_with(&options.paths, options.tag.as_deref(), &options.rules) {
-        Ok(planned) => run_scenarios(options, planned).unwrap_or_else(CommandError::report),
+        Ok(planned) => run_scenarios(options, tools, planned).unwrap_or_else(CommandError::report),
         Err(errors) => {
             errln!("{errors}");
             Exit::Usage
@@ -43,7 +44,11 @@ pub fn run(options: &RunOptions) -> Exit {
     }
 }
 
-fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Result<Exit, CommandError> {
+fn run_scenarios(
+    options: &RunOptions,
+    tools: &dyn Tools,
+    mut planned: Vec<LoadedScenario>,
+) -> Result<Exit, CommandError> {
     if planned.is_empty() {
         let reason = options.tag.as_ref().map_or("was found".into(), |tag| untagged(options, tag));
         return Err(CommandError {
@@ -58,7 +63,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     check_options(options, &planned)?;
     let terminal = Console::new();
     let interrupts = Interrupts::listen()?;
-    let TwinOfRun { ref options, twin, snapshot } = resolve_twin(options, &terminal, &interrupts)?;
+    let TwinOfRun { ref options, twin, snapshot } = resolve_twin(options, tools, &terminal, &interrupts)?;
     let flag_or = |short_form| if twin.is_whole() { "--like" } else { short_form };
     keep_fitting(&mut planned, flag_or("--config"), |planned| planned.use_twin(twin.clone()))?;
     if let Some(file) = &options.accept {
@@ -90,7 +95,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
         return Ok(plan_of(&planned, backend, options.repeat).show());
     }
     check_out(&options.out).map_err(CommandError::setup)?;
-    let servers = find_requirements(options, &mut planned, &terminal)?;
+    let servers = find_requirements(options, tools, &mut planned, &terminal)?;
     // An audit log adds requests of its own.
     for planned in planned.iter().filter(|planned| planned.scenario.deployment.traffic.is_none()) {
         planned.warnings(planned.scenario.seed.unwrap_or(first_seed)).iter().for_each(|it| terminal.line(it));
@@ -98,7 +103,7 @@ fn run_scenarios(options: &RunOptions, mut planned: Vec<LoadedScenario>) -> Resu
     let rounds = rounds(jobs(&planned, options.repeat, first_seed), options.jobs.unwrap_or(1));
     warn_of_too_many(&rounds, &terminal);
     let _lock = terminal.lock_machine()?;
-    let invocation = Invocation { options, snapshot: snapshot.as_deref(), terminal: &terminal };
+    let invocation = Invocation { options, snapshot: snapshot.as_deref(), terminal: &terminal, tools };
     let Some(ended) = run_rounds(invocation, &rounds, &servers, &interrupts) else {
         return Ok(Exit::Interrupted);
     };
@@ -189,13 +194,14 @@ fn check_options(options: &RunOptions, planned: &[LoadedScenario]) -> Result<(),
 /// missing.
 fn find_requirements(
     options: &RunOptions,
+    tools: &dyn Tools,
     planned: &mut Vec<LoadedScenario>,
     terminal: &Console,
 ) -> Result<Servers, CommandError> {
     let skip = |planned: &LoadedScenario, reason: &dyn std::fmt::Display| {
         terminal.line(&format!("skipped {}: {reason}", planned.scenario.name))
     };
-    let mut servers = match Servers::find(options, planned, &mut |text| terminal.line(text)) {
+    let mut servers = match Servers::find(options, tools, planned, &mut |text| terminal.line(text)) {
         Err(error) if error.missing => {
             planned.iter().for_each(|planned| skip(planned, &error.why));
             return Err(nothing_judged(options.deny_skips));
@@ -291,18 +297,19 @@ struct Servers {
 impl Servers {
     fn find(
         options: &RunOptions,
+        tools: &dyn Tools,
         planned: &[LoadedScenario],
         progress: &mut dyn FnMut(&str),
     ) -> Result<Self, CommandError> {
         let some_upgrade = planned.iter().any(|planned| planned.scenario.replaces_versions());
         let all_upgrade = planned.iter().all(|planned| planned.scenario.replaces_versions());
         if some_upgrade && all_upgrade {
-            return Ok(Self { first: resolve_versions(options, progress)?, upgrading: None });
+            return Ok(Self { first: resolve_versions(options, tools, progress)?, upgrading: None });
         }
-        let first = resolve_server(options, progress)?;
+        let first = resolve_server(options, tools, progress)?;
         Ok(Self {
             first,
-            upgrading: if some_upgrade { Some(resolve_versions(options, progress)?) } else { None },
+            upgrading: if some_upgrade { Some(resolve_versions(options, tools, progress)?) } else { None },
         })
     }
 

@@ -14,6 +14,7 @@ use crate::progress_output::Console;
 use crate::resolve_server::resolve_server;
 use crate::runtime::PendingRun;
 use crate::server_under_test::ServerUnderTest;
+use crate::tools::Tools;
 use crate::write_reports::judge_and_report;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
@@ -32,7 +33,7 @@ const RUNS: &str = "shrink";
 /// Writes the smallest schedule so far; at the end once more, with the result of the whole search.
 type Save<'a> = dyn Fn(&Smallest, Option<&Shrunk>) -> Result<PathBuf, RecordError> + 'a;
 
-pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
+pub fn shrink(options: &ShrinkOptions, tools: &dyn Tools) -> Result<Exit, CommandError> {
     let folder = RunFolder::at(&options.run);
     let (past, rows) = failed_run(&folder)?;
     let planned = match load_scenarios(&[shrink::schedule_path(&folder)], None) {
@@ -45,7 +46,7 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
     let run_options = run_options(options, &past, &folder).map_err(usage)?;
     let terminal = Console::new();
     let interrupts = Interrupts::listen()?;
-    let mut target = resolve_server(&run_options, &mut |text| terminal.line(text))?;
+    let mut target = resolve_server(&run_options, tools, &mut |text| terminal.line(text))?;
     if crate::storage::needs_postgres(&planned.scenario, &run_options) {
         target.find_postgres(&mut |text| terminal.line(text))?;
     }
@@ -62,6 +63,7 @@ pub fn shrink(options: &ShrinkOptions) -> Result<Exit, CommandError> {
         until: options.within.map(|within| Instant::now() + within.0),
         interrupts: &interrupts,
         terminal: &terminal,
+        tools,
     };
     let keep = |smallest: &Smallest, shrunk: Option<&Shrunk>| {
         shrink::save_smallest(&folder, &planned.scenario, smallest, &rows, shrunk)
@@ -200,6 +202,7 @@ struct Search<'a> {
     until: Option<Instant>,
     interrupts: &'a Interrupts,
     terminal: &'a Arc<Console>,
+    tools: &'a dyn Tools,
 }
 
 impl Search<'_> {
@@ -240,7 +243,7 @@ impl Search<'_> {
         request.command = format!("vaultquake run {}", shrink::SCHEDULE);
         // The phases of dozens of runs would only clutter the terminal.
         let run = PendingRun { request, folder: &folder, started_at, zero, progress: Arc::new(Quiet), stop };
-        let ended = run_beside_nodes(run).map(|()| judge_and_report(&folder));
+        let ended = run_beside_nodes(self.tools, run).map(|()| judge_and_report(&folder));
         finish_folder(&folder)?;
         let judged = ended??;
         let outcome = match &judged.harness_failed {

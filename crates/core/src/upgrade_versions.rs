@@ -2,8 +2,9 @@
 
 use crate::error::{CommandError, usage};
 use crate::options::{Backend, DEFAULT_SERVER, RunOptions, ServerChoice};
-use crate::resolve_server::{in_containers, resolve_server};
+use crate::resolve_server::resolve_server;
 use crate::server_under_test::{ServerUnderTest, as_process};
+use crate::tools::Tools;
 use vaultquake_cluster::server::{OFFICIAL, Product, ServerSpec, platform};
 use vaultquake_model::Server;
 use vaultquake_run::runner::BackendChoice;
@@ -11,11 +12,12 @@ use vaultquake_run::runner::BackendChoice;
 /// Finds or downloads both versions.
 pub fn resolve_versions(
     options: &RunOptions,
+    tools: &dyn Tools,
     progress: &mut dyn FnMut(&str),
 ) -> Result<ServerUnderTest, CommandError> {
     let to = options.to.as_ref().unwrap_or(&options.server.server);
     if options.backend == Backend::Attach {
-        return attached(options, progress);
+        return attached(options, tools, progress);
     }
     let server = &options.server.server;
     let from = match &options.from {
@@ -31,7 +33,7 @@ pub fn resolve_versions(
             ServerChoice { server: server.to_owned(), allow_unpinned: options.server.allow_unpinned };
         match options.backend {
             Backend::Process => as_process(&choice, progress),
-            Backend::Docker => in_containers(&choice, progress),
+            Backend::Docker => tools.server_in_containers(&choice, progress),
             Backend::Attach | Backend::Kubernetes => {
                 Err(usage("an attached cluster is upgraded by its hooks"))
             }
@@ -61,9 +63,13 @@ pub fn resolve_versions(
 }
 
 /// Attached nodes report their own version. Their hooks receive the new one.
-fn attached(options: &RunOptions, progress: &mut dyn FnMut(&str)) -> Result<ServerUnderTest, CommandError> {
+fn attached(
+    options: &RunOptions,
+    tools: &dyn Tools,
+    progress: &mut dyn FnMut(&str),
+) -> Result<ServerUnderTest, CommandError> {
     let to = version_for_hooks(options)?;
-    let mut found = resolve_server(options, progress)?;
+    let mut found = resolve_server(options, tools, progress)?;
     if let BackendChoice::Attach { upgrade_to, .. } = &mut found.backend {
         *upgrade_to = Some(to.version.clone());
     }

@@ -20,7 +20,7 @@ fn lists_the_scenarios() {
 #[test]
 fn says_how_to_get_what_it_lacks() {
     let cases: [(&[&str], &str); 4] = [
-        (&["doctor"], "lacks this command"),
+        (&["doctor"], "lacks the command `doctor`"),
         (&["run", "leader-kill", "--like", "."], "lacks --like"),
         (&["run", "leader-kill", "--backend", "docker"], "lacks Docker"),
         (&["run", "leader-kill", "--backend", "kubernetes"], "lacks Kubernetes"),

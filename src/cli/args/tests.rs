@@ -1,8 +1,10 @@
 //! Command lines that must stay valid.
 
 use super::*;
-use clap::CommandFactory;
+use clap::{CommandFactory, Parser};
 use vaultquake_core::options::command_line::for_shell;
+
+type Cli = vaultquake_core::cli::args::Cli<Command>;
 
 #[test]
 fn down_takes_the_same_name_as_up() {
@@ -72,7 +74,7 @@ fn released_command_lines_are_accepted() {
 fn written_back(line: &str) -> String {
     let written =
         match Cli::try_parse_from(["vaultquake"].into_iter().chain(line.split(' '))).unwrap().command {
-            Command::Run(options) => for_shell("run", &*options),
+            Command::Core(CoreCommand::Run(options)) => for_shell("run", &*options),
             Command::Rehearse(options) => for_shell("rehearse", &*options),
             Command::Conform(options) => for_shell("conform", &options),
             _ => panic!("{line}"),
@@ -120,5 +122,33 @@ fn only_the_options_for_kubernetes_stand_under_its_heading() {
             "{}",
             arg.get_id()
         );
+    }
+}
+
+#[test]
+fn every_command_is_listed_and_its_short_help_fits_a_screen() {
+    let mut cli = definition();
+    assert!(cli.render_help().to_string().lines().count() <= 24);
+    let listed = cli.render_long_help().to_string();
+    for subcommand in cli.get_subcommands_mut().filter(|it| !it.is_hide_set() && it.get_name() != "help") {
+        let name = subcommand.get_name().to_owned();
+        assert!(listed.contains(&format!("\n  {name} ")), "{name} has no task in the help");
+        let help = subcommand.render_help().to_string();
+        assert!(help.lines().count() <= 40, "{help}");
+    }
+}
+
+#[test]
+fn only_formats_for_machines_move_the_text_to_standard_error() {
+    for (line, is_json) in [
+        ("compare a b --format json", true),
+        ("doctor --format=json", true),
+        ("doctor --format text", false),
+        ("assess . --format sarif", true),
+        ("assess . --format json", true),
+        ("assess .", false),
+    ] {
+        let matches = definition().get_matches_from(["vaultquake"].into_iter().chain(line.split(' ')));
+        assert_eq!(help::output(&matches).is_json, is_json, "{line}");
     }
 }

@@ -1,11 +1,11 @@
 //! `vaultquake blueprint`: writes a blueprint file that is like an existing cluster. It only reads from the
 //! cluster, or from a copy of it.
 
+use crate::cli::args::{BlueprintCommand, FromClusterArgs};
 use std::fs::OpenOptions;
 use std::io::{ErrorKind, Write};
 use std::path::Path;
 use vaultquake_core::attach::client;
-use vaultquake_core::cli::args::{BlueprintCommand, FromClusterArgs};
 use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{errln, outln};

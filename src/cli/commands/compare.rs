@@ -1,7 +1,7 @@
 //! `vaultquake compare`: the metrics of two sets of finished runs.
 
+use crate::cli::args::CompareArgs;
 use std::path::Path;
-use vaultquake_core::cli::args::CompareArgs;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{errln, outln};
 use vaultquake_judge::compare;
@@ -66,9 +66,10 @@ pub fn runs(path: &Path) -> Option<Vec<PastRun>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::cli::args::Command;
     use crate::cli::commands::trend::trend;
     use clap::Parser;
-    use vaultquake_core::cli::args::{Cli, Command};
+    use vaultquake_core::cli::args::Cli;
     use vaultquake_core::run_index::INDEX;
     use vaultquake_judge::verdict::judge;
     use vaultquake_model::record::RunFolder;

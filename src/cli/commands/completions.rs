@@ -1,9 +1,9 @@
 //! `vaultquake completions`.
 
-use vaultquake_core::cli::args::help;
+use crate::cli::args;
 
 pub fn completions(shell: clap_complete::Shell) -> String {
-    let all = help::command();
+    let all = args::definition();
     // Hidden commands are started by the program itself, but clap would complete them too.
     let shown = all.get_subcommands().filter(|command| !command.is_hide_set()).cloned();
     let mut command = clap::Command::new("vaultquake")

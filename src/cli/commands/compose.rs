@@ -1,7 +1,7 @@
 //! `vaultquake compose`.
 
+use crate::cli::args::ComposeArgs;
 use std::path::Path;
-use vaultquake_core::cli::args::ComposeArgs;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{errln, outln};
 use vaultquake_core::progress_output::Console;

@@ -1,7 +1,7 @@
 //! `vaultquake kube` and the hidden commands for pods. Their library is optional, because it depends on many
 //! others.
 
-use vaultquake_core::cli::args::{Command, KubeCommand};
+use crate::cli::args::{Command, KubeCommand};
 use vaultquake_core::exit::Exit;
 #[cfg(feature = "kubernetes")]
 pub use vaultquake_kubernetes::command::run;

@@ -1,7 +1,7 @@
 //! `vaultquake manual`.
 
+use crate::cli::args;
 use std::path::Path;
-use vaultquake_core::cli::args::help;
 use vaultquake_core::error::CommandError;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::outln;
@@ -10,7 +10,7 @@ use vaultquake_core::frontend::outln;
 pub fn manual(folder: &Path) -> Result<Exit, CommandError> {
     let shown = folder.display();
     std::fs::create_dir_all(folder)
-        .and_then(|()| clap_mangen::generate_to(help::command(), folder))
+        .and_then(|()| clap_mangen::generate_to(args::definition(), folder))
         .map_err(|error| CommandError::setup(format!("cannot write manual pages into {shown}: {error}")))?;
     outln!("manual pages: {shown}");
     Ok(Exit::Pass)

@@ -8,16 +8,18 @@ mod completions;
 mod compose;
 mod doctor;
 
-pub(super) mod kube;
+mod kube;
 mod manual;
 
 mod server;
+mod tools;
 mod trend;
 mod up;
 mod validate;
 
+use crate::cli::args::{AttachCommand, Command, SchemaFile};
 use vaultquake_core::attach;
-use vaultquake_core::cli::args::{AttachCommand, Command, SchemaFile};
+use vaultquake_core::cli::args::CoreCommand;
 use vaultquake_core::error::CommandError;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::outln;
@@ -32,7 +34,7 @@ pub fn dispatch(command: Command) -> Exit {
         Command::Rehearse(args) => vaultquake_rehearse::command::rehearse(&args),
         Command::Clean { stores: true, .. } => clean::clean_stores(),
         Command::Clean { folder, cluster, .. } => clean::clean(&folder, cluster.as_deref()),
-        Command::Watchdog { run } => clean::after_a_kill(&run),
+        Command::Core(CoreCommand::Watchdog { run }) => clean::after_a_kill(&run),
         Command::Doctor => doctor::doctor().unwrap_or_else(CommandError::report),
         Command::Sandbox { container: true, .. } => runner_container::serve(),
         Command::Sandbox { gateway, kms_gateway, .. } if gateway || kms_gateway => {
@@ -72,7 +74,7 @@ pub fn dispatch(command: Command) -> Exit {
             };
             print(&format!("{schema:#}"))
         }
-        of_the_core => vaultquake_core::cli::commands::dispatch(of_the_core),
+        Command::Core(command) => vaultquake_core::cli::commands::dispatch(command, &tools::AllTools),
     }
 }
 

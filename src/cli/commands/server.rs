@@ -1,8 +1,8 @@
 //! `vaultquake server`.
 
+use crate::cli::args::ServerCommand;
 use crate::cli::server::{install, list_table, make_images};
 use vaultquake_cluster::server::{ProvisionOptions, ServerSpec};
-use vaultquake_core::cli::args::ServerCommand;
 use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{errln, outln};

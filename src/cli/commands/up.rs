@@ -1,6 +1,6 @@
 //! `vaultquake up` and `vaultquake down`.
 
-use vaultquake_core::cli::args::UpArgs;
+use crate::cli::args::UpArgs;
 use vaultquake_core::error::CommandError;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{errln, outln};

@@ -1,6 +1,8 @@
 //! `vaultquake validate`: checks each file with the code that reads it for a command. Connects to nothing,
 //! and never prints a secret.
 
+use super::tools::AllTools;
+use crate::cli::args::ValidateArgs;
 use std::collections::BTreeSet;
 use std::fs::File;
 use std::io::Read;
@@ -10,7 +12,7 @@ use vaultquake_cluster::backend::attach::tls_of;
 use vaultquake_cluster::snapshot::look_into;
 use vaultquake_conform::Divergences;
 use vaultquake_core::accept_file::AcceptFile;
-use vaultquake_core::cli::args::{Command, ValidateArgs};
+use vaultquake_core::cli::args::CoreCommand;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{errln, outln};
 use vaultquake_core::load_scenarios::{LoadedScenario, load_scenarios};
@@ -40,7 +42,7 @@ pub fn validate(args: &ValidateArgs) -> Exit {
         let paths = paths.clone();
         let server = ServerChoice::of_the_twin();
         let plan = RunOptions { paths, seed, date, shard, like, server, plan: true, ..RunOptions::default() };
-        return vaultquake_core::cli::commands::dispatch(Command::Run(plan.into()));
+        return vaultquake_core::cli::commands::dispatch(CoreCommand::Run(plan.into()), &AllTools);
     }
     let files = match scenario::find_named(paths).and_then(|paths| scenario::find_files(&paths)) {
         Ok(files) => files,
@@ -170,16 +172,17 @@ fn check_yaml(
             let counted = format!("rules for Prometheus (alerts: {alerts}, recording rules: {recordings})");
             valid(path, counted + "; `run --rules` shows whether their functions and metrics exist")
         }),
-        FileKind::AcceptedDifferences => AcceptFile::read(path).map(|it| {
-            let findings = it.findings.len()
-                + it.violations.len()
-                + it.cases.len()
-                + it.checks.len()
-                + it.explored.len()
-                + it.endings.len();
-            let what = if findings == 0 { "accepted differences" } else { "accepted findings" };
-            listed(what, findings + it.differences.len())
-        }),
+        FileKind::AcceptedDifferences => AcceptFile::read(path, Some(&vaultquake_conform::command::names()))
+            .map(|it| {
+                let findings = it.findings.len()
+                    + it.violations.len()
+                    + it.cases.len()
+                    + it.checks.len()
+                    + it.explored.len()
+                    + it.endings.len();
+                let what = if findings == 0 { "accepted differences" } else { "accepted findings" };
+                listed(what, findings + it.differences.len())
+            }),
     }
     .map_err(Into::into)
 }

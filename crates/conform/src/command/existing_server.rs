@@ -2,11 +2,11 @@
 
 use crate::SubjectChoice;
 use crate::command::column::Column;
+use crate::command::options::ConformOptions;
 use vaultquake_client::{Client, Endpoint, explain_unreachable};
 use vaultquake_cluster::backend::attach::product_of;
 use vaultquake_core::attach::connection::{Connection, Options, variable_of_this_process};
 use vaultquake_core::error::{CommandError, usage};
-use vaultquake_core::options::ConformOptions;
 use vaultquake_input::shown;
 use vaultquake_model::{AttachNode, NodeId, Server};
 use vaultquake_run::watchdog::AttachRecord;

@@ -1,6 +1,7 @@
 //! `vaultquake conform --explore`. Drawn requests can name any address or file, so the servers run in a
 //! sandbox.
 
+use crate::command::options::{ConformFormat, ConformOptions};
 use crate::explore::{Exploration, Plan, Subject, area_names, report};
 use std::time::Duration;
 use vaultquake_cluster::machine::{FileLock, free_memory_mib};
@@ -10,7 +11,7 @@ use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{errln, outln, wants_colour};
 use vaultquake_core::interrupts::Interrupts;
-use vaultquake_core::options::{ConformFormat, ConformOptions, ServerChoice, command_line};
+use vaultquake_core::options::{ServerChoice, command_line};
 use vaultquake_core::progress_output::Console;
 use vaultquake_core::sandboxed_job;
 use vaultquake_core::server_under_test::server_binary;
@@ -62,7 +63,7 @@ pub fn explore(args: &ConformOptions) -> Result<Exit, CommandError> {
 }
 
 fn subjects(args: &ConformOptions, console: &Console) -> Result<Vec<Subject>, CommandError> {
-    let accepted = AcceptFile::from_option(args.accept.as_deref())?.explored;
+    let accepted = AcceptFile::for_conform(args.accept.as_deref(), &super::names())?.explored;
     let subject = |server: &String| {
         let choice = ServerChoice { server: server.clone(), allow_unpinned: args.allow_unpinned };
         let binary = server_binary(&choice, &mut |text| console.line(text))?;

@@ -3,9 +3,11 @@
 mod column;
 mod existing_server;
 mod explore;
+pub mod options;
 mod service;
 
 use crate as conformance;
+use crate::command::options::{ConformFormat, ConformOptions};
 use crate::{Case, Divergences, Limits, Proof, ServerUnderTest, SubjectChoice, SubjectError, matching};
 use column::Column;
 use std::sync::Arc;
@@ -13,13 +15,13 @@ use std::time::Instant;
 use vaultquake_cluster::machine::{self, FileLock};
 use vaultquake_cluster::server::ProvisionOptions;
 use vaultquake_cluster::services::{self, Installation};
-use vaultquake_core::accept_file::AcceptFile;
+use vaultquake_core::accept_file::{AcceptFile, ConformNames};
 use vaultquake_core::error::CommandError;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::finish_folder::finish_folder;
 use vaultquake_core::frontend::{errln, outln, wants_colour};
 use vaultquake_core::interrupts::Interrupts;
-use vaultquake_core::options::{Backend, ConformFormat, ConformOptions, ServerChoice, command_line};
+use vaultquake_core::options::{Backend, ServerChoice, command_line};
 use vaultquake_core::progress_output::{Console, TaskConsole};
 use vaultquake_core::runtime::until_stopped;
 use vaultquake_core::server_under_test::server_binary;
@@ -60,9 +62,16 @@ pub fn conform(args: &ConformOptions) -> Exit {
     judge(args, &cases, &Console::new()).unwrap_or_else(CommandError::report)
 }
 
+/// The cases and laws that an accept file can name.
+pub fn names() -> ConformNames {
+    let cases = crate::all().into_iter().chain(crate::config_service::cases());
+    let laws = crate::explore::Invariant::ALL.iter().map(|invariant| invariant.name());
+    ConformNames { cases: cases.map(|case| case.id).collect(), laws: laws.collect() }
+}
+
 fn judge(args: &ConformOptions, cases: &[Case], terminal: &Arc<Console>) -> Result<Exit, CommandError> {
     let progress = &mut |text: &str| terminal.line(text);
-    let divergences = divergences(AcceptFile::from_option(args.accept.as_deref())?)?;
+    let divergences = divergences(AcceptFile::for_conform(args.accept.as_deref(), &names())?)?;
     check_out(&args.out).map_err(CommandError::setup)?;
     let runtime =
         tokio::runtime::Builder::new_multi_thread().enable_all().build().map_err(CommandError::setup)?;

@@ -1,5 +1,6 @@
 //! The part of `vaultquake conform` that tests a configuration service in front of a cluster.
 
+use crate::command::options::{ConformOptions, ServiceOptions};
 use crate::config_service::{self, ServiceChoice};
 use crate::redis::RedisAddress;
 use crate::{Case, Limits, all};
@@ -7,7 +8,6 @@ use std::time::Duration;
 use vaultquake_cluster::server::ProvisionOptions;
 use vaultquake_cluster::services::find_redis;
 use vaultquake_core::error::{CommandError, usage};
-use vaultquake_core::options::{ConformOptions, ServiceOptions};
 use vaultquake_input::{read_password, shown};
 use vaultquake_model::error::Context;
 

@@ -1,4 +1,4 @@
-//! The command line: the arguments of all commands, the terminal, and the commands of the core.
+//! The command line: the terminal, the help, and the commands of the core.
 
 pub mod args;
 pub mod commands;
@@ -6,12 +6,13 @@ mod logging;
 mod signals;
 mod terminal;
 
-use args::{Cli, Command};
-use clap::FromArgMatches;
+use args::Cli;
+use clap::{FromArgMatches, Subcommand};
 // Needed only for its features, as Cargo.toml explains.
 use crate::exit::Exit;
 use crate::frontend::{self, errln};
 use once_cell as _;
+use std::panic::AssertUnwindSafe;
 use std::process::ExitCode;
 use terminal::Terminal;
 
@@ -25,8 +26,8 @@ Vaultquake tests whether a HashiCorp Vault or OpenBao cluster survives failures.
   vaultquake --help           every command";
 
 /// Reads the command line, and lets `dispatch` carry the command out.
-pub fn main(dispatch: fn(Command) -> Exit) -> ExitCode {
-    let matches = args::help::command().try_get_matches();
+pub fn main<C: Subcommand>(dispatch: fn(C) -> Exit) -> ExitCode {
+    let matches = args::help::command::<C>().try_get_matches();
     frontend::install(Box::new(Terminal::detect(
         matches.as_ref().map(args::help::output).unwrap_or_default(),
     )));
@@ -34,25 +35,24 @@ pub fn main(dispatch: fn(Command) -> Exit) -> ExitCode {
         errln!("{FIRST}");
         return Exit::Usage.into();
     }
-    let name =
-        matches.as_ref().ok().and_then(|matches| matches.subcommand_name()).unwrap_or_default().to_owned();
-    let cli = match matches.and_then(|matches| Cli::from_arg_matches(&matches)) {
-        Ok(cli) => cli,
-        Err(error) if error.use_stderr() => {
-            let _ = error.print();
-            return Exit::Usage.into();
-        }
-        // `--help` and `--version` are not errors.
-        Err(text) => {
-            terminal::note_written(text.print());
-            return terminal::exit_unless_output_was_lost(Exit::Pass).into();
-        }
-    };
+    let (cli, matches) =
+        match matches.and_then(|matches| Ok((Cli::<C>::from_arg_matches(&matches)?, matches))) {
+            Ok(parsed) => parsed,
+            Err(error) if error.use_stderr() => {
+                let _ = error.print();
+                return Exit::Usage.into();
+            }
+            // `--help` and `--version` are not errors.
+            Err(text) => {
+                terminal::note_written(text.print());
+                return terminal::exit_unless_output_was_lost(Exit::Pass).into();
+            }
+        };
     logging::init(cli.verbose);
-    commands::prepare_machine(&name, &cli.command);
+    commands::prepare_machine(&matches);
     // A bug of the harness must not look like a verdict on the server. The message of the panic is already on
     // stderr.
-    let exit = std::panic::catch_unwind(|| dispatch(cli.command)).unwrap_or_else(|_| {
+    let exit = std::panic::catch_unwind(AssertUnwindSafe(|| dispatch(cli.command))).unwrap_or_else(|_| {
         errln!("vaultquake: this is a bug in Vaultquake, not a finding about the server");
         Exit::Trouble
     });

@@ -29,7 +29,7 @@ pub fn for_shell(command: &'static str, options: &(impl Args + Serialize)) -> St
 }
 
 /// Lets the placeholder of the help, such as `COMMAND`, stand for each value.
-pub(super) fn secret<S: Serializer>(values: impl IntoIterator, to: S) -> Result<S::Ok, S::Error> {
+pub fn secret<S: Serializer>(values: impl IntoIterator, to: S) -> Result<S::Ok, S::Error> {
     to.collect_seq(values.into_iter().map(|_| Value::Null))
 }
 

@@ -9,6 +9,7 @@ use crate::interrupts::Interrupts;
 use crate::options::RunOptions;
 use crate::progress_output::Console;
 use crate::resolve_twin::resolve_twin;
+use crate::tools::Tools;
 use crate::twin_of_run::TwinOfRun;
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -30,14 +31,19 @@ impl Baseline {
     pub fn read(
         paths: Vec<PathBuf>,
         typed: &RunOptions,
+        tools: &'static dyn Tools,
         terminal: &Arc<Console>,
         interrupts: &Arc<Interrupts>,
     ) -> Result<Self, CommandError> {
         let mut options = RunOptions { out: typed.out.join("against/runs"), ..typed.clone() };
         options.like.like = paths;
-        let cluster = resolve_twin(&options, terminal, interrupts)
+        let cluster = resolve_twin(&options, tools, terminal, interrupts)
             .map_err(|error| CommandError { why: error.why.replacen("--like", "--against", 1), ..error })?;
-        Ok(Self { launcher: Launcher::new(cluster, terminal.clone()), edits: Vec::new(), _checkout: None })
+        Ok(Self {
+            launcher: Launcher::new(cluster, tools, terminal.clone()),
+            edits: Vec::new(),
+            _checkout: None,
+        })
     }
 
     /// For the files of `--against`, which need not be in Git.
@@ -50,6 +56,7 @@ impl Baseline {
     pub fn of_earlier_night(
         history: &NightHistory,
         typed: &RunOptions,
+        tools: &'static dyn Tools,
         terminal: &Arc<Console>,
         interrupts: &Arc<Interrupts>,
     ) -> Result<Self> {
@@ -68,7 +75,7 @@ impl Baseline {
         }
         terminal.line(&format!("the benchmark takes turns with your files of commit {commit:.8}"));
         let (checkout, paths) = files.check_out(commit)?;
-        let read = Self::read(paths, typed, terminal, interrupts).map_err(|error| {
+        let read = Self::read(paths, typed, tools, terminal, interrupts).map_err(|error| {
             terminal.line(&error.why);
             format!("your files of commit {commit:.8} give no twin")
         })?;

@@ -12,6 +12,7 @@ use crate::progress_output::Console;
 use crate::resolve_server::resolve_server;
 use crate::server_under_test::ServerUnderTest;
 use crate::storage;
+use crate::tools::Tools;
 use crate::twin_of_run::TwinOfRun;
 use crate::upgrade_versions::{resolve_versions, version_before};
 use std::collections::BTreeMap;
@@ -52,6 +53,7 @@ pub type Launched = Result<NightRun, (LeftOutFor, String)>;
 
 pub struct Launcher {
     pub cluster: TwinOfRun,
+    tools: &'static dyn Tools,
     has_wrong_keys: AtomicBool,
     terminal: Arc<Console>,
     search_path: SearchPath,
@@ -59,9 +61,10 @@ pub struct Launcher {
 }
 
 impl Launcher {
-    pub fn new(cluster: TwinOfRun, terminal: Arc<Console>) -> Self {
+    pub fn new(cluster: TwinOfRun, tools: &'static dyn Tools, terminal: Arc<Console>) -> Self {
         Self {
             cluster,
+            tools,
             has_wrong_keys: AtomicBool::default(),
             terminal,
             search_path: SearchPath::of_this_machine(),
@@ -80,7 +83,7 @@ impl Launcher {
         let mut servers = self.servers.lock().unwrap();
         let found = servers
             .entry((SuiteBackend::Process, None, None, false))
-            .or_insert_with(|| resolve_server(&options, &mut progress).map_err(SkipReason::from));
+            .or_insert_with(|| resolve_server(&options, self.tools, &mut progress).map_err(SkipReason::from));
         found.as_ref().err().filter(|reason| reason.missing).map(|reason| reason.message.clone())
     }
 
@@ -92,6 +95,7 @@ impl Launcher {
             &mut self.servers.lock().unwrap(),
             &mut entry,
             &options,
+            self.tools,
             &self.search_path,
             &self.terminal,
         )
@@ -111,7 +115,8 @@ impl Launcher {
             Ok(target) => {
                 let job = Job { position: 0, planned: &entry.planned, seed: entry.seed };
                 let snapshot = self.cluster.snapshot.as_deref();
-                let invocation = Invocation { options: &options, snapshot, terminal: &console };
+                let invocation =
+                    Invocation { options: &options, snapshot, terminal: &console, tools: self.tools };
                 execute_run(invocation, &job, &target, siblings, stop)
             }
         };
@@ -195,6 +200,7 @@ fn prepare<'s>(
     servers: &'s mut Servers,
     entry: &mut SuiteEntry,
     options: &RunOptions,
+    tools: &dyn Tools,
     search_path: &SearchPath,
     terminal: &Console,
 ) -> Result<&'s ServerUnderTest, SkipReason> {
@@ -214,7 +220,7 @@ fn prepare<'s>(
         .entry((item.backend, item.server.clone(), item.upgrade.clone(), replaces))
         .or_insert_with(|| {
             let resolve = if replaces { resolve_versions } else { resolve_server };
-            resolve(options, &mut progress).map_err(SkipReason::from)
+            resolve(options, tools, &mut progress).map_err(SkipReason::from)
         });
     let is_upgrade = |target: &ServerUnderTest| {
         target

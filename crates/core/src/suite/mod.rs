@@ -29,6 +29,7 @@ use crate::options::{Backend, RunOptions, Shard};
 use crate::progress_output::Console;
 use crate::resolve_twin::resolve_twin;
 use crate::show_plan::RunPlan;
+use crate::tools::Tools;
 use crate::twin_of_run::TwinOfRun;
 use crate::writable_folders::check_out;
 use baseline::{Baseline, TrackedFiles};
@@ -47,7 +48,7 @@ use vaultquake_scenario::plan::{Detail, section};
 use vaultquake_scenario::{SUITE_TIME_MAX, is_suite, shipped_name};
 
 /// Runs the suite that the command line names. `None` if it names no suite.
-pub fn run(options: &RunOptions) -> Option<Exit> {
+pub fn run(options: &RunOptions, tools: &'static dyn Tools) -> Option<Exit> {
     let refused = |reason: &dyn std::fmt::Display| {
         errln!("vaultquake: {reason}");
         Some(Exit::Usage)
@@ -68,9 +69,8 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
         return refused(&format!("--to: {error}"));
     }
     Some(match LoadedSuite::read(path, &options.rules) {
-        Ok(suite) => {
-            run_suite(suite, shipped_name(path).is_some(), options).unwrap_or_else(CommandError::report)
-        }
+        Ok(suite) => run_suite(suite, shipped_name(path).is_some(), options, tools)
+            .unwrap_or_else(CommandError::report),
         Err(errors) => {
             errln!("{errors}");
             Exit::Usage
@@ -78,7 +78,12 @@ pub fn run(options: &RunOptions) -> Option<Exit> {
     })
 }
 
-fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Result<Exit, CommandError> {
+fn run_suite(
+    suite: LoadedSuite,
+    is_built_in: bool,
+    typed: &RunOptions,
+    tools: &'static dyn Tools,
+) -> Result<Exit, CommandError> {
     if typed.to.is_some() && !suite.has_upgrade() {
         return Err(usage("--to works only with upgrade scenarios, and the suite has none"));
     }
@@ -93,7 +98,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let interrupts = Interrupts::listen()?;
     let within = typed.length;
     let typed = &RunOptions { length: None, ..typed.clone() };
-    let cluster = resolve_twin(typed, &terminal, &interrupts)?;
+    let cluster = resolve_twin(typed, tools, &terminal, &interrupts)?;
     if cluster.options.backend == Backend::Docker && !typed.plan {
         return Err(usage(
             "with --backend docker, a suite runs on a copy of the Compose project of --like, and takes neither \
@@ -103,12 +108,12 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
     let against = if typed.against.is_empty() {
         None
     } else {
-        Some(Baseline::read(typed.against.clone(), typed, &terminal, &interrupts))
+        Some(Baseline::read(typed.against.clone(), typed, tools, &terminal, &interrupts))
     };
     let mut baseline = against.transpose()?.map(|earlier| earlier.with_edits_of(&cluster));
     let mut plan = plan_for(&cluster, suite, is_built_in).map_err(usage)?;
     let checks = if typed.plan && !is_built_in { RequirementChecks::Skip } else { RequirementChecks::Run };
-    Machine::new(checks).leave_out_what_cannot_run(&mut plan);
+    Machine::new(checks, tools).leave_out_what_cannot_run(&mut plan);
     plan.suite.within = within.unwrap_or(plan.suite.within);
     // Copies can be large, and their sandboxes do not know of each other.
     plan.policy.is_parallel =
@@ -125,7 +130,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
         return Ok(show_plan(&plan, terms.promises));
     }
     let history_key = history_key(&plan, &cluster);
-    let launcher = Launcher::new(cluster, terminal.clone());
+    let launcher = Launcher::new(cluster, tools, terminal.clone());
     let _lock = terminal.lock_machine()?;
     leave_out_without_server(&mut plan, &launcher);
     report::left_out_terminal(&plan.left_out, false).lines().for_each(|line| terminal.line(line));
@@ -137,7 +142,7 @@ fn run_suite(suite: LoadedSuite, is_built_in: bool, typed: &RunOptions) -> Resul
             terms.commit = files.commit();
             terms.is_history_cut_off = earlier.baseline_commit.iter().any(|commit| files.is_cut_off(commit));
         }
-        match Baseline::of_earlier_night(&earlier, typed, &terminal, &interrupts) {
+        match Baseline::of_earlier_night(&earlier, typed, tools, &terminal, &interrupts) {
             Ok(earlier) => baseline = Some(earlier),
             Err(error) => terms.no_baseline_reason = Some(error.into()),
         }

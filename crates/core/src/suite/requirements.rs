@@ -4,7 +4,7 @@
 use super::launcher::Launcher;
 use super::plan::{Plan, SuiteEntry};
 use crate::client_programs::{SearchPath, find_programs};
-use crate::tools;
+use crate::tools::Tools;
 use std::cell::OnceCell;
 use std::path::Path;
 use vaultquake_model::{LeftOut, LeftOutFor, Program, SuiteBackend};
@@ -20,12 +20,13 @@ pub enum RequirementChecks {
 pub struct Machine {
     search_path: SearchPath,
     checks: RequirementChecks,
+    tools: &'static dyn Tools,
     lacks_engine: OnceCell<Option<String>>,
 }
 
 impl Machine {
-    pub fn new(checks: RequirementChecks) -> Self {
-        Self { search_path: SearchPath::of_this_machine(), checks, lacks_engine: OnceCell::new() }
+    pub fn new(checks: RequirementChecks, tools: &'static dyn Tools) -> Self {
+        Self { search_path: SearchPath::of_this_machine(), checks, tools, lacks_engine: OnceCell::new() }
     }
 
     /// Lists the runs of tonight that cannot run as left out, and keeps such runs from filling spare time.
@@ -36,7 +37,7 @@ impl Machine {
     /// What is missing, and how to install it.
     fn lacks(&self, entry: &SuiteEntry) -> Option<String> {
         if entry.item.backend == SuiteBackend::Docker
-            && let Some(reason) = self.lacks_engine.get_or_init(lacks_engine)
+            && let Some(reason) = self.lacks_engine.get_or_init(|| self.tools.lacks_container_engine())
         {
             return Some(reason.clone());
         }
@@ -85,13 +86,6 @@ fn requires_the_server(program: &Program) -> bool {
     program.requires.iter().flat_map(|requirement| &requirement.command).any(|word| word.contains("{server}"))
 }
 
-fn lacks_engine() -> Option<String> {
-    match tools::installed() {
-        Some(tools) => tools.lacks_container_engine(),
-        None => Some(tools::not_in_the_core("Docker").why),
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -99,7 +93,7 @@ mod tests {
 
     #[test]
     fn without_an_engine_a_night_is_planned_without_containers() {
-        let machine = Machine::new(RequirementChecks::Skip);
+        let machine = Machine::new(RequirementChecks::Skip, &crate::tools::NoTools);
         machine.lacks_engine.set(Some("no engine".into())).unwrap();
         let mut plan = shipped(0);
         let is_in_containers = |entry: &&SuiteEntry| entry.item.backend == SuiteBackend::Docker;

@@ -323,6 +323,7 @@ mod tests {
         let history = HistoryFile::read(&options.out, String::new()).unwrap();
         let launcher = Launcher::new(
             TwinOfRun { options, twin: crate::cluster_description::of_blueprints(), snapshot: None },
+            &crate::tools::NoTools,
             Console::new(),
         );
         SuiteRunner::new(plan, NightEvidence::default(), launcher, None, history, Console::new())

@@ -2,4 +2,5 @@
 
 pub mod check_config;
 pub mod check_deployment;
+pub mod options;
 pub mod sarif;

@@ -20,6 +20,7 @@ use vaultquake_core::frontend::errln;
 use vaultquake_core::load_scenarios::load_scenarios;
 use vaultquake_core::options::{Backend, KubeOptions, RunOptions};
 use vaultquake_core::run_scenarios;
+use vaultquake_core::tools::NoTools;
 use vaultquake_core::writable_folders::check_out;
 use vaultquake_inspect::kubecheck::installation::Installation;
 use vaultquake_inspect::kubecheck::resources::{items, node_of};
@@ -203,5 +204,5 @@ pub fn run_here(args: &RunOptions) -> Result<Exit, CommandError> {
     })?;
     let _watcher = AddressWatcher::start(api, &addresses).map_err(setup_failed)?;
     let kube = KubeOptions { remarks, ..options.clone() };
-    Ok(run_scenarios::run(&RunOptions { backend: Backend::Attach, cluster, kube, ..args.clone() }))
+    Ok(run_scenarios::run(&RunOptions { backend: Backend::Attach, cluster, kube, ..args.clone() }, &NoTools))
 }

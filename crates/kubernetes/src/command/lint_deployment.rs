@@ -4,8 +4,8 @@ use crate::command::connect::{open, runtime};
 use crate::live_resources;
 use vaultquake_core::error::CommandError;
 use vaultquake_core::exit::Exit;
-use vaultquake_core::options::KubeCheckOptions;
 use vaultquake_inspect::check::check_deployment;
+use vaultquake_inspect::check::options::KubeCheckOptions;
 
 pub fn check(options: &KubeCheckOptions) -> Exit {
     check_deployment::check(options, &|| {

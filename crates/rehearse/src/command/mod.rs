@@ -15,6 +15,7 @@ mod changes;
 mod file_obstacles;
 mod modes;
 mod obstacles;
+pub mod options;
 mod platform_copy;
 mod platform_runs;
 mod ready;

@@ -2,6 +2,7 @@
 
 use super::sandbox_launcher::install;
 use crate::backups::{Backups, LoggedWrites};
+use crate::command::options::RehearseOptions;
 use crate::preflight;
 use crate::report;
 use crate::restore_drill::{DrillFacts, RUNBOOK, judge_restore, restore_drill, runbook};
@@ -12,7 +13,7 @@ use vaultquake_cluster::machine::{FileLock, process_clock};
 use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{outln, wants_colour};
-use vaultquake_core::options::{RehearseOptions, SnapshotOptions};
+use vaultquake_core::options::SnapshotOptions;
 use vaultquake_core::progress_output::Console;
 use vaultquake_core::runtime::{runtime, until_stopped};
 use vaultquake_core::writable_folders::check_out;

@@ -2,6 +2,7 @@
 
 use super::sandbox_launcher::install;
 use super::upgrade_setup::{Prepared, Upgrade, already_runs, planned, twin_to_upgrade};
+use crate::command::options::RehearseOptions;
 use crate::plan::instructions;
 use crate::preflight;
 use crate::sandbox::{Installed, Rehearsal, RunPlan};
@@ -10,7 +11,6 @@ use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::outln;
 use vaultquake_core::load_scenarios::LoadedScenario;
-use vaultquake_core::options::RehearseOptions;
 use vaultquake_core::progress_output::Console;
 use vaultquake_core::show_plan;
 use vaultquake_inspect::twin::Sources;

@@ -1,6 +1,7 @@
 //! `rehearse --migrate`: checks the store outside the sandbox, migrates it inside, and writes the sheet.
 
 use super::sandbox_launcher::CheckedSnapshot;
+use crate::command::options::RehearseOptions;
 use crate::old_store::{OldStore, StoreKind};
 use crate::report;
 use crate::sandbox::{RunPlan, Sandbox, StorageMigration, Task};
@@ -13,7 +14,6 @@ use vaultquake_cluster::services::{fetch_or_find, find_consul};
 use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::{outln, wants_colour};
-use vaultquake_core::options::RehearseOptions;
 use vaultquake_core::progress_output::Console;
 use vaultquake_core::runtime::{runtime, until_stopped};
 use vaultquake_model::error::Result;

@@ -3,10 +3,10 @@
 use crate::exit::Exit;
 use crate::frontend::errln;
 use crate::options::{Backend, RunOptions};
-use crate::tools;
+use crate::tools::Tools;
 use vaultquake_scenario::find_named;
 
-pub fn run(args: RunOptions) -> Exit {
+pub fn run(args: RunOptions, tools: &'static dyn Tools) -> Exit {
     let options = match find_named(&args.paths) {
         Ok(paths) => RunOptions { paths, ..args },
         Err(errors) => {
@@ -45,18 +45,16 @@ pub fn run(args: RunOptions) -> Exit {
             errln!("vaultquake: shards would disturb the same cluster at once: remove --shard or --backend");
             Exit::Usage
         }
-        Backend::Kubernetes => match tools::installed() {
-            Some(tools) => tools.run_in_kubernetes(&options),
-            None => tools::not_in_the_core("Kubernetes").report(),
-        },
-        _ => crate::run_scenarios::run(&options),
+        Backend::Kubernetes => tools.run_in_kubernetes(&options),
+        _ => crate::run_scenarios::run(&options, tools),
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::cli::args::{Cli, Command};
+    use crate::cli::args::{Cli, CoreCommand};
+    use crate::tools::NoTools;
     use clap::Parser;
 
     #[test]
@@ -66,8 +64,8 @@ mod tests {
         let typed = ["vaultquake", "run", scenario, "--repeat", "2", "--server", "openbao=/nowhere"];
         let last = u64::MAX.to_string();
         let with = ["--seed", &last, "--out", out.path().to_str().unwrap()];
-        let Command::Run(args) = Cli::parse_from(typed.into_iter().chain(with)).command else { panic!() };
-        assert_eq!(run(*args), Exit::Usage);
+        let CoreCommand::Run(args) = Cli::parse_from(typed.into_iter().chain(with)).command else { panic!() };
+        assert_eq!(run(*args, &NoTools), Exit::Usage);
         assert_eq!(std::fs::read_dir(out.path()).unwrap().count(), 0);
     }
 
@@ -76,8 +74,8 @@ mod tests {
         let out = tempfile::tempdir().unwrap();
         let typed = ["vaultquake", "run", "leader-kill", "--backend", "attach", "--out"];
         let typed = typed.into_iter().chain([out.path().to_str().unwrap()]);
-        let Command::Run(args) = Cli::parse_from(typed).command else { panic!() };
-        assert_eq!(run(*args), Exit::Usage);
+        let CoreCommand::Run(args) = Cli::parse_from(typed).command else { panic!() };
+        assert_eq!(run(*args, &NoTools), Exit::Usage);
         assert_eq!(std::fs::read_dir(out.path()).unwrap().count(), 0);
     }
 
@@ -87,8 +85,8 @@ mod tests {
         let scenario = concat!(env!("CARGO_MANIFEST_DIR"), "/../../scenarios/failover/leader-kill.yaml");
         let of = |more: &[&str]| {
             let arguments = ["vaultquake", "run"].iter().chain(more);
-            let Command::Run(args) = Cli::parse_from(arguments).command else { panic!() };
-            run(*args)
+            let CoreCommand::Run(args) = Cli::parse_from(arguments).command else { panic!() };
+            run(*args, &NoTools)
         };
         for more in [
             &[suite, scenario][..],

@@ -5,6 +5,7 @@ mod report;
 mod sandboxed_server;
 mod server_output;
 
+use crate::check::options::{CheckFormat, CheckOptions};
 use report::Report;
 use sandboxed_server::SandboxedServer;
 use std::path::PathBuf;
@@ -13,7 +14,7 @@ use vaultquake_core::accept_file::AcceptFile;
 use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::outln;
-use vaultquake_core::options::{CheckFormat, CheckOptions, ServerChoice};
+use vaultquake_core::options::ServerChoice;
 use vaultquake_core::server_under_test::server_binary;
 use vaultquake_core::shell::shell_quote;
 use vaultquake_input::configcheck::host::Host;

@@ -1,10 +1,10 @@
 //! The result of `check` as text, JSON and SARIF.
 
+use crate::check::options::CheckOptions;
 use crate::check::sarif;
 use serde_json::{Value, json};
 use vaultquake_core::accept_file::AcceptedFinding;
 use vaultquake_core::exit::Exit;
-use vaultquake_core::options::CheckOptions;
 use vaultquake_input::ConfigText;
 use vaultquake_input::configcheck::{Checked, Finding, Release, Severity, Trial, Uncertainty, Unverified};
 use vaultquake_model::counted;

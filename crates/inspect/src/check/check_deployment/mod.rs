@@ -3,6 +3,7 @@
 mod report;
 mod values_file;
 
+use crate::check::options::{CheckFormat, KubeCheckOptions};
 use crate::kubecheck::check;
 use crate::kubecheck::installation::Installation;
 use crate::kubecheck::resources::Resources;
@@ -14,7 +15,6 @@ use vaultquake_core::accept_file::AcceptFile;
 use vaultquake_core::error::{CommandError, usage};
 use vaultquake_core::exit::Exit;
 use vaultquake_core::frontend::outln;
-use vaultquake_core::options::{CheckFormat, KubeCheckOptions};
 use vaultquake_input::configcheck::Code;
 use vaultquake_input::{decode, shown};
 use vaultquake_model::bail;

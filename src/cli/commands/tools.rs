@@ -1,9 +1,7 @@
 //! What the whole program adds to the commands of the core.
 
-use super::commands::kube;
+use super::kube;
 use std::sync::Arc;
-use vaultquake_conform::config_service;
-use vaultquake_conform::explore::Invariant;
 use vaultquake_core::error::CommandError;
 use vaultquake_core::exit::Exit;
 use vaultquake_core::interrupts::Interrupts;
@@ -46,13 +44,5 @@ impl Tools for AllTools {
 
     fn run_in_kubernetes(&self, options: &RunOptions) -> Exit {
         kube::run(options)
-    }
-
-    fn case_ids(&self) -> Vec<&'static str> {
-        vaultquake_conform::all().into_iter().chain(config_service::cases()).map(|case| case.id).collect()
-    }
-
-    fn invariant_names(&self) -> Vec<&'static str> {
-        Invariant::ALL.iter().map(|invariant| invariant.name()).collect()
     }
 }

@@ -1,8 +1,9 @@
 //! The options of `assess`.
 
-use super::{CheckFormat, path_parser};
 use clap::Args;
 use std::path::PathBuf;
+use vaultquake_core::options::path_parser;
+use vaultquake_inspect::check::options::CheckFormat;
 use vaultquake_model::{QuantityError, Span};
 
 const RUNNING: &str = "A running cluster";

@@ -1,10 +1,10 @@
 //! The options of `conform`.
 
-use super::command_line::secret;
-use super::{Backend, DEFAULT_SERVER, backend_parser, path_parser};
 use clap::{Args, ValueEnum};
 use serde::Serialize;
 use std::path::PathBuf;
+use vaultquake_core::options::command_line::secret;
+use vaultquake_core::options::{Backend, DEFAULT_SERVER, backend_parser, path_parser};
 use vaultquake_model::Span;
 
 #[derive(Args, Serialize)]

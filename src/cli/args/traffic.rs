@@ -1,9 +1,9 @@
 //! The arguments for audit logs as load.
 
 use super::path_parser;
-use crate::options::parse_speed;
 use clap::Args;
 use std::path::PathBuf;
+use vaultquake_core::options::parse_speed;
 
 #[derive(Args)]
 pub struct MixArgs {

@@ -1,9 +1,10 @@
 //! The commands for clusters in Kubernetes.
 
 use super::path_parser;
-use crate::options::{KubeCheckOptions, KubeFeatures, KubeLocation};
 use clap::Subcommand;
 use std::path::PathBuf;
+use vaultquake_core::options::{KubeFeatures, KubeLocation};
+use vaultquake_inspect::check::options::KubeCheckOptions;
 
 #[derive(Subcommand)]
 pub enum KubeCommand {

@@ -1,9 +1,9 @@
 //! The options of `check` and `kube check`.
 
-use super::{KubeLocation, path_parser};
 use clap::builder::PossibleValuesParser;
 use clap::{Args, ValueEnum};
 use std::path::PathBuf;
+use vaultquake_core::options::{KubeLocation, path_parser};
 use vaultquake_input::configcheck::Code;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
