@@ -66,9 +66,9 @@ pub fn overrides(scenario: &Scenario) -> Vec<String> {
     {
         overrides.push(format!("credentials of the database TTL {}, tested at {ttl}", database.default_ttl));
     }
-    overrides.extend(scenario.deployment.load.iter().filter_map(|line| {
-        let ttl = line.token_ttl?;
-        Some(format!("the tokens of {} have a TTL of {ttl}", scenario.load_name(line.load)))
+    overrides.extend(scenario.load.iter().enumerate().filter_map(|(index, load)| {
+        let ttl = load.options.token_ttl?;
+        Some(format!("the tokens of {} have a TTL of {ttl}", scenario.load_name(index)))
     }));
     if let Some(fill) = &scenario.deployment.fill {
         overrides.push(format!("the store is filled with {} before the load", fill.words()));

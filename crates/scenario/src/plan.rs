@@ -158,7 +158,7 @@ fn load(scenario: &Scenario, index: usize) -> String {
         Connections::Kept => "",
         Connections::Fresh => ", each on a new connection",
     };
-    let options = scenario.load_options(index).map(load_options).unwrap_or_default();
+    let options = load_options(&load.options);
     format!("{:<26} {rate}{arrivals}{connections}{options}", scenario.load_name(index))
 }
 

@@ -162,7 +162,7 @@ fn check(
     let sites = stated_sites.and_then(|stated| sites::check(checker, raw, stated.as_ref(), nodes));
     let seed = checker.optional_number(raw.seed.as_ref(), 0..=u64::MAX);
     let server = server(checker, raw);
-    let (load, load_options) = load::check(checker, &raw.load, tested).unzip();
+    let load = load::check(checker, &raw.load, tested);
     let keys = optional(&raw.keys, |text| fill::number_below_a_fill(checker, text, KEYS_MAX, "secrets"));
     let fill = fill::check(checker, raw.fill.as_ref());
     let warm_up = checker.span_or(raw.warm_up.as_ref(), WARM_UP_DEFAULT);
@@ -222,10 +222,7 @@ fn check(
         rules: extras,
         abort_on_errors: abort_on_errors.unwrap_or_default(),
         fill: fill?,
-        load: load_options?,
         shows: shows?,
-        action_timeouts: action::timeouts(checker, raw.actions()),
-        action_disruptions: action::disruptions(checker, raw.actions()),
         ..Deployment::default()
     };
     let mut scenario = Scenario {

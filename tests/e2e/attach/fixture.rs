@@ -82,6 +82,7 @@ pub fn scenario(fault: FaultKind, heal_after: u64) -> Scenario {
         arrivals: Arrivals::Constant,
         connections: Connections::default(),
         program: None,
+        options: Default::default(),
     };
     Scenario {
         name: "attached".into(),

@@ -44,7 +44,7 @@ pub fn load_the_balancer(scenario: &mut Scenario, file: &AttachFile) -> Option<S
         let load = scenario.load.len();
         let added = through(&scenario.load[original]);
         let rate = Rate(added.rate.highest());
-        scenario.add_load_like(original, added);
+        scenario.load.push(added);
         names.push(format!("{} at {rate}", scenario.load_name(load)));
     }
     scenario.hold_faults_for_slow_observers();

@@ -71,7 +71,7 @@ pub struct ContainerPlan {
     pub network: Option<(String, Ipv4Addr)>,
 }
 
-/// The settings beside a [`ContainerPlan`], which is released.
+/// The settings beside a [`ContainerPlan`] that only a few containers need.
 #[derive(Default)]
 pub(crate) struct Extras<'a> {
     /// Whether it shares the network of this process.

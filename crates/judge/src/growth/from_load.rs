@@ -84,9 +84,9 @@ fn new_requests(info: &RunInfo, load: &Load) -> f64 {
 pub fn cache(info: &RunInfo, after_ms: f64) -> (f64, f64) {
     let mut bytes = 0.0;
     let mut full_ms = 0.0_f64;
-    for (index, load) in info.scenario.load.iter().enumerate() {
+    for load in &info.scenario.load {
         let fills_for_ms = new_requests(info, load).min(CACHE_ENTRIES) / per_ms(load);
-        let size = info.scenario.load_options(index).and_then(|it| it.size).or(info.scenario.secret_size());
+        let size = load.options.size.or(info.scenario.secret_size());
         if after_ms < fills_for_ms {
             bytes += per_ms(load) * (CACHED_BYTES + VALUE_FACTOR * size.map_or(0.0, |size| size.0 as f64));
             full_ms = full_ms.max(fills_for_ms);

@@ -131,7 +131,16 @@ mod tests {
     fn read(status: Option<u16>) -> Action {
         let deed = ActionKind::Read { path: "old/a".into() };
         let node = NodeSelector::Leader;
-        Action { at: Span::default(), deed, node, actor: Actor::Operator, status, within: None }
+        Action {
+            at: Span::default(),
+            deed,
+            node,
+            actor: Actor::Operator,
+            status,
+            within: None,
+            timeout: None,
+            disrupts: None,
+        }
     }
 
     /// The action is sent at 13 s and gets this response 100 ms later.

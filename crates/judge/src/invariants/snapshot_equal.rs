@@ -393,6 +393,8 @@ mod tests {
                 actor: Actor::Operator,
                 status: None,
                 within: None,
+                timeout: None,
+                disrupts: None,
             });
             let event = Event::ActionRequested { action: "a1".into(), what: String::new() };
             run.journal.push(Entry { t_ms: 3_500.0, event });

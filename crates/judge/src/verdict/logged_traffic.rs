@@ -86,13 +86,13 @@ mod tests {
     use super::*;
     use vaultquake_model::record::SavedRun;
     use vaultquake_model::testing::kill_run;
-    use vaultquake_model::{Entry, LoadOptions, TrafficSource};
+    use vaultquake_model::{Entry, TrafficSource};
 
     fn run(left_out: &[(Omission, u64)]) -> SavedRun {
         let mut run = kill_run().build();
         let deployment = &mut run.info.scenario.deployment;
         deployment.traffic = Some(TrafficSource { files: Vec::new(), speed: 1.0 });
-        deployment.load.push(LoadOptions { name: Some("audit-log".into()), ..LoadOptions::default() });
+        run.info.scenario.load[0].options.name = Some("audit-log".into());
         let left_out = left_out.iter().copied().collect();
         let share = TrafficShare { requests: 400, considered: 100, left_out, ..TrafficShare::default() };
         run.journal.insert(0, Entry { t_ms: 0.0, event: Event::TrafficPrepared(Box::new(share)) });

@@ -28,7 +28,7 @@ pub(super) fn rejected(facts: &Facts) -> Vec<String> {
 mod tests {
     use super::*;
     use vaultquake_model::testing::kill_run;
-    use vaultquake_model::{ErrorKind, LoadOptions, Outcome, Workload};
+    use vaultquake_model::{ErrorKind, Outcome, Workload};
 
     #[test]
     fn a_request_that_is_refused_does_not_hide_behind_another_of_its_kind() {
@@ -38,8 +38,7 @@ mod tests {
         for (at, name) in ["works", "refused"].into_iter().enumerate() {
             scenario.load[at].workload = Workload::RequestRead;
             scenario.load[at].route = route.clone();
-            let options = LoadOptions { load: at, name: Some(name.into()), ..LoadOptions::default() };
-            scenario.deployment.load.push(options);
+            scenario.load[at].options.name = Some(name.into());
         }
         assert_eq!(rejected(&Facts::of(&run)), [""; 0]);
         for op in run.history.iter_mut().filter(|op| op.load == Some(1)) {

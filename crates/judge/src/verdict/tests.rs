@@ -56,8 +56,16 @@ fn after_a_restore_leases_and_writes_are_not_judged_and_the_rows_say_why() {
     assert_eq!(unjudged(&run), [""; 0]);
     let at = Span::default();
     let deed = ActionKind::Restore { name: "before".into() };
-    let action =
-        Action { at, deed, node: NodeSelector::Leader, actor: Actor::Operator, status: None, within: None };
+    let action = Action {
+        at,
+        deed,
+        node: NodeSelector::Leader,
+        actor: Actor::Operator,
+        status: None,
+        within: None,
+        timeout: None,
+        disrupts: None,
+    };
     run.info.scenario.actions.push(action);
     let rows = unjudged(&run);
     assert!(["lease-expiry", "no-lost-writes"].iter().all(|id| rows.iter().any(|row| row == id)), "{rows:?}");

@@ -159,6 +159,8 @@ fn a_busy_machine_excuses_an_action_that_timed_out_and_never_a_wrong_answer() {
             actor: Actor::Tenant,
             status: Some(expected),
             within: None,
+            timeout: None,
+            disrupts: None,
         });
         assert_eq!(judge(&run).verdict, Verdict::Fail);
         let result = judge(&beside(run, 1.9, None));

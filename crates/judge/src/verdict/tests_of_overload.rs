@@ -2,9 +2,7 @@
 
 use super::*;
 use vaultquake_model::testing::*;
-use vaultquake_model::{
-    LoadOptions, OVERLOAD_BY_LOAD_ROW as BY_LOAD, OVERLOAD_BY_OTHERS_ROW as BY_OTHERS, TrafficSource,
-};
+use vaultquake_model::{OVERLOAD_BY_LOAD_ROW as BY_LOAD, OVERLOAD_BY_OTHERS_ROW as BY_OTHERS, TrafficSource};
 
 const IDLE: (f64, f64) = (0.3, 0.05);
 const LOADED: (f64, f64) = (1.8, 0.05);
@@ -55,8 +53,7 @@ fn the_rates_of_the_scenario_and_of_the_traffic_are_told_apart() {
     let mut run = with_cpu(slow_failover(), |_| LOADED);
     let deployment = &mut run.info.scenario.deployment;
     deployment.traffic = Some(TrafficSource { files: Vec::new(), speed: 1.0 });
-    let name = Some(TrafficSource::LOAD_NAME.into());
-    deployment.load.push(LoadOptions { load: 1, name, ..LoadOptions::default() });
+    run.info.scenario.load[1].options.name = Some(TrafficSource::LOAD_NAME.into());
     let reasons = check(&run, Verdict::Inconclusive, &[BY_LOAD]).reasons;
     let rates = "120 requests a second (100 of the scenario, 20 of --audit-log)";
     assert!(reasons.last().unwrap().contains(rates), "{reasons:?}");

@@ -49,6 +49,7 @@ fn reads(rate: Rate, connections: Connections) -> Load {
         arrivals: Arrivals::Constant,
         connections,
         program: None,
+        options: Default::default(),
     }
 }
 
@@ -124,6 +125,7 @@ async fn loads_share_check_and_set_keys_and_a_lack_of_keys_is_no_server_failure(
         arrivals: Arrivals::Constant,
         connections: Connections::default(),
         program: None,
+        options: Default::default(),
     };
     let mut running = engine.start(&plan_of(vec![load(Route::Leader), load(Route::Any)]));
     tokio::time::sleep(Duration::from_millis(500)).await;

@@ -219,7 +219,6 @@ fn postgres(probes: &Probes) -> Diagnosis {
     }
 }
 
-/// Callers of the library build [`Probes`] by literal, so Consul is not among them.
 pub(super) fn consul(found: vaultquake_model::error::Result<std::path::PathBuf>) -> Diagnosis {
     const NAME: &str = "Consul";
     match found {

@@ -42,8 +42,7 @@ pub enum BackendKind {
 }
 
 impl BackendKind {
-    /// The kind for the name in a run folder. A backend that a caller of the library wrote counts as
-    /// `Process`.
+    /// The kind for the name in a run folder. Any other name counts as `Process`.
     pub fn from_name(name: &str) -> Self {
         match name {
             "attach" => Self::Attach,

@@ -32,7 +32,7 @@ pub fn safety_violations(result: &RunResult) -> Vec<SafetyViolation> {
 }
 
 impl Observation {
-    /// For a check that states its result as a verdict, because released reports have it so.
+    /// For a check that states its result as a verdict.
     pub fn judged(check: impl Into<String>, verdict: Verdict) -> Self {
         Self::new(check, verdict.into())
     }

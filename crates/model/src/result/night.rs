@@ -89,7 +89,7 @@ impl FailOn {
     names!(Failure = "failure", News = "news");
 }
 
-/// The keys of a suite file that the released [`crate::Suite`] has no fields for.
+/// How a suite decides and fills a nightly run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct SuitePolicy {
     pub fail_on: FailOn,

@@ -25,6 +25,12 @@ pub struct Action {
     /// learn of a change.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub within: Option<Span>,
+    /// How long a request may take. A command has its own.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub timeout: Option<Span>,
+    /// For how long after the action requests may fail and the leader may change.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub disrupts: Option<Span>,
 }
 
 /// What an action does. In paths, names, data and rules, `{mount}`, `{prefix}` and `{tenant}` are replaced.
@@ -242,6 +248,8 @@ mod tests {
             actor: Actor::Tenant,
             status,
             within: None,
+            timeout: None,
+            disrupts: None,
         }
     }
 

@@ -3,8 +3,8 @@
 //! It is stored in `run.json` and must hold no secret.
 
 use crate::{
-    ClientPath, FileDifference, Fill, LoadOptions, Membership, NodeHosts, Provenance, RuleExtras,
-    ServerConfig, Sites, Span, Storage,
+    ClientPath, FileDifference, Fill, Membership, NodeHosts, Provenance, RuleExtras, ServerConfig, Sites,
+    Span, Storage,
 };
 use serde::{Deserialize, Serialize};
 use std::path::PathBuf;
@@ -32,15 +32,6 @@ pub struct Deployment {
     pub asynchronous_commit: bool,
     #[serde(skip_serializing_if = "ClientPath::is_empty")]
     pub client_path: ClientPath,
-    /// For the lines of the load that have any. Requests are redacted before they are stored.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub load: Vec<LoadOptions>,
-    /// The `timeout` of the requests in the timeline that have one, by their index among the actions.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub action_timeouts: Vec<(usize, Span)>,
-    /// The `disrupts` of the actions that have it, by their index among the actions.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub action_disruptions: Vec<(usize, Span)>,
     /// Audit logs whose requests are sent beside the scenario's load.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub traffic: Option<TrafficSource>,
@@ -69,7 +60,7 @@ pub struct Deployment {
     /// The folder of plugins that comes with the new version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_plugins: Option<PathBuf>,
-    /// Present when the run is that of `rehearse`, which ends at the first failure and walks the rollback.
+    /// Present when the run is that of `rehearse`, which ends at the first failure and then tries the rollback.
     #[serde(skip_serializing_if = "crate::is_unstored")]
     pub rehearsal: Option<Box<Rollout>>,
     /// The codes of the violations that the scenario provokes on purpose.
@@ -124,15 +115,6 @@ pub struct TwinSettings {
 }
 
 impl Deployment {
-    pub fn action_timeout(&self, action: usize) -> Option<Span> {
-        self.action_timeouts.iter().find(|(index, _)| *index == action).map(|(_, timeout)| *timeout)
-    }
-
-    /// For how long after this action requests may fail and the leader may change.
-    pub fn action_disruption(&self, action: usize) -> Option<Span> {
-        self.action_disruptions.iter().find(|(index, _)| *index == action).map(|(_, time)| *time)
-    }
-
     pub fn is_empty(&self) -> bool {
         *self == Self::default()
     }

@@ -6,11 +6,10 @@ use crate::{ByteCount, Span, Workload};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+/// What a line of the load can say beyond its workload, route and rate.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct LoadOptions {
-    /// Index into [`crate::Scenario::load`].
-    pub load: usize,
     /// Tells the line apart from others of the same workload and route.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub name: Option<String>,
@@ -25,6 +24,12 @@ pub struct LoadOptions {
     pub token_ttl: Option<Span>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub request: Option<RequestSpec>,
+}
+
+impl LoadOptions {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// A request whose path and body may contain a [`Placeholder`].

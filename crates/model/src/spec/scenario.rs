@@ -2,8 +2,8 @@
 
 use crate::names::names;
 use crate::{
-    Action, ActionKind, AlertWatch, Assertion, Blueprint, ByteCount, Deployment, FaultKind, LoadOptions,
-    Objective, Program, RandomFaults, Rate, Replaced, RequestSpec, Route, Span, Step, Target, Workload,
+    Action, ActionKind, AlertWatch, Assertion, Blueprint, ByteCount, Deployment, FaultKind, Objective,
+    Program, RandomFaults, Rate, Replaced, RequestSpec, Route, Span, Step, Target, Workload,
 };
 use serde::{Deserialize, Deserializer, Serialize, Serializer, de, ser};
 use serde_json::Value;
@@ -77,6 +77,7 @@ impl<'de> Deserialize<'de> for Scenario {
         let mut json = Value::deserialize(deserializer)?;
         if let Some(deployment) = json.pointer_mut("/server/deployment").map(Value::take) {
             json["deployment"] = deployment;
+            super::side_tables::convert(&mut json).map_err(de::Error::custom)?;
         }
         Self::deserialize(json).map_err(de::Error::custom)
     }
@@ -144,8 +145,12 @@ impl Scenario {
     /// The TTL of the tokens with which database credentials are requested, if those are not the tenants'
     /// own.
     pub fn database_token_ttl(&self) -> Option<Span> {
-        let mut lines = self.deployment.load.iter();
-        lines.find(|line| self.load[line.load].workload == crate::Workload::DatabaseCreds)?.token_ttl
+        self.token_ttl_of(crate::Workload::DatabaseCreds)
+    }
+
+    /// The `token_ttl` of the lines of this workload, which all have the same.
+    pub fn token_ttl_of(&self, workload: crate::Workload) -> Option<Span> {
+        self.load.iter().filter(|load| load.workload == workload).find_map(|load| load.options.token_ttl)
     }
 
     /// Whether the scenario revokes the token from the cluster's initialisation.
@@ -231,22 +236,9 @@ impl Scenario {
         self.timeline.iter().filter(|step| step.fault == FaultKind::Join).count()
     }
 
-    pub fn load_options(&self, load: usize) -> Option<&LoadOptions> {
-        self.deployment.load.iter().find(|options| options.load == load)
-    }
-
-    /// Adds a line that has the options of the one at `original`.
-    pub fn add_load_like(&mut self, original: usize, added: Load) {
-        let load = self.load.len();
-        let options = self.load_options(original).map(|options| LoadOptions { load, ..options.clone() });
-        self.deployment.load.extend(options);
-        self.load.push(added);
-    }
-
     /// The lines that describe a request of their own.
     pub fn requests(&self) -> impl Iterator<Item = (&Load, &RequestSpec)> {
-        let options = self.deployment.load.iter();
-        options.filter_map(|options| self.load.get(options.load).zip(options.request.as_ref()))
+        self.load.iter().filter_map(|load| Some((load, load.options.request.as_ref()?)))
     }
 
     /// The name of a load in reports: its operation and its route.
@@ -256,22 +248,21 @@ impl Scenario {
 
     /// The workload of a load, with its own name and its own site if it has them.
     pub fn operation_name(&self, index: usize) -> String {
-        let mut text = self.load[index].workload.to_string();
-        if let Some(options) = self.load_options(index) {
-            text.extend(options.name.as_ref().map(|name| format!(" {name}")));
-            text.extend(options.from.as_ref().map(|site| format!(" from {site}")));
-        }
+        let Load { workload, options, .. } = &self.load[index];
+        let mut text = workload.to_string();
+        text.extend(options.name.as_ref().map(|name| format!(" {name}")));
+        text.extend(options.from.as_ref().map(|site| format!(" from {site}")));
         text
     }
 
     /// Whether a run added the load for the requests of an audit log. Its rate is only an average then.
     pub fn is_from_audit_log(&self, index: usize) -> bool {
-        self.load_options(index).is_some_and(|options| options.name.is_some() && options.request.is_none())
+        self.load.get(index).is_some_and(|load| load.options.name.is_some() && load.options.request.is_none())
     }
 
     /// The size of the load's own secrets, if a line sets one.
     pub fn secret_size(&self) -> Option<ByteCount> {
-        self.deployment.load.iter().filter(|options| options.request.is_none()).find_map(|it| it.size)
+        self.load.iter().filter(|load| load.options.request.is_none()).find_map(|load| load.options.size)
     }
 }
 
@@ -328,6 +319,9 @@ pub struct Load {
     /// The program that the workload `program` runs for each operation.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub program: Option<Program>,
+    /// Its request is redacted before it is stored.
+    #[serde(default, skip_serializing_if = "crate::LoadOptions::is_empty")]
+    pub options: crate::LoadOptions,
 }
 
 impl Load {

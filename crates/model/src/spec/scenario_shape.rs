@@ -25,11 +25,11 @@ impl Scenario {
     /// The site from which a line of the load is sent. `None` if the cluster has no sites.
     pub fn site_of_load(&self, load: usize) -> Option<&str> {
         let sites = self.deployment.sites.as_ref()?;
-        let own_site = self.load_options(load).and_then(|options| options.from.as_deref());
+        let own_site = self.load.get(load).and_then(|load| load.options.from.as_deref());
         Some(own_site.unwrap_or(&sites.clients))
     }
 
     pub fn has_clients_in_several_sites(&self) -> bool {
-        self.deployment.load.iter().any(|options| options.from.is_some())
+        self.load.iter().any(|load| load.options.from.is_some())
     }
 }

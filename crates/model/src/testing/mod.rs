@@ -96,6 +96,7 @@ impl RunBuilder {
             arrivals: Arrivals::Constant,
             connections: Connections::default(),
             program: None,
+            options: Default::default(),
         });
         self.rates.push(rate);
         self

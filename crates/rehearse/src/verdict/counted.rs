@@ -1,6 +1,6 @@
 //! What the counts of an inventory count.
 //!
-//! The released [`Count`] has only a name, and stored inventories are compared by it. So these names are ids
+//! A [`Count`] has only a name, and stored inventories are compared by it. So these names are ids
 //! that never change, and only this file writes or reads them.
 
 use vaultquake_model::Count;

@@ -69,6 +69,8 @@ pub fn setup_actions(request: &RequestSpec) -> Vec<Action> {
         actor: Actor::Operator,
         status: None,
         within: None,
+        timeout: None,
+        disrupts: None,
     };
     request.setup.iter().map(action).collect()
 }
@@ -176,7 +178,7 @@ mod tests {
         let at = Span::default();
         let node = NodeSelector::Leader;
         let actor = Actor::Operator;
-        Action { at, deed, node, actor, status: None, within: None }
+        Action { at, deed, node, actor, status: None, within: None, timeout: None, disrupts: None }
     }
 
     fn write(path: &str, data: Value) -> Action {

@@ -200,6 +200,8 @@ mod tests {
             actor: Actor::Operator,
             status,
             within,
+            timeout: None,
+            disrupts: None,
         }
     }
 

@@ -49,7 +49,7 @@ pub(super) async fn run(acting: &ActionContext, scenario: &Scenario, stop: &Stop
         }
         let id = format!("a{number}");
         progress.note(&format!("{id}: {}", action.words()));
-        let timeout = scenario.deployment.action_timeout(number - 1).map(|timeout| timeout.0);
+        let timeout = action.timeout.map(|timeout| timeout.0);
         let Some(ended) = stop.race(acting.perform(&id, action, timeout)).await else { return };
         if !action.is_met_by(&ended) {
             progress.note(&format!("{id} did not succeed: {}", ended.words()));

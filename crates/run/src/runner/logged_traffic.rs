@@ -72,9 +72,7 @@ pub(super) fn add_loads(
         let load = load(workload, Rate(track.arrivals.len() as f64 / period.as_secs_f64()), &plan.loads);
         let arrivals = track.arrivals.iter().map(|(at, request)| (at.div_f64(speed), *request)).collect();
         let index = plan.loads.len();
-        let name = Some(TrafficSource::LOAD_NAME.to_owned());
         engine.set_recording(index, track.requests, Rhythm { arrivals, period });
-        info.scenario.deployment.load.push(LoadOptions { load: index, name, ..LoadOptions::default() });
         info.scenario.load.push(load.clone());
         plan.loads.push(load);
     }
@@ -95,5 +93,6 @@ fn load(workload: Workload, average: Rate, others: &[Load]) -> Load {
         arrivals: Arrivals::Poisson,
         connections: Connections::Kept,
         program: None,
+        options: LoadOptions { name: Some(TrafficSource::LOAD_NAME.into()), ..LoadOptions::default() },
     }
 }

@@ -292,8 +292,8 @@ fn describe(request: &RunRequest, run_id: String, started_at: jiff::Timestamp, t
         }
     }
     scenario.deployment.client_path.applications.iter_mut().for_each(|it| it.program.command.truncate(1));
-    let lines = scenario.deployment.load.iter_mut();
-    lines.filter_map(|line| line.request.as_mut()).for_each(vaultquake_model::RequestSpec::redact);
+    let lines = scenario.load.iter_mut();
+    lines.filter_map(|line| line.options.request.as_mut()).for_each(vaultquake_model::RequestSpec::redact);
     RunInfo {
         version: 1,
         run_id,

@@ -64,14 +64,13 @@ pub(super) async fn prepare(
         let failed =
             |reason: String| RunError::SetUp(format!("the load `{}`: {reason}", scenario.load_name(index)));
         if load.workload.is_preset() && !presets.contains_key(&load.workload) {
-            let ttl = scenario.load_options(index).and_then(|options| options.token_ttl);
+            let ttl = load.options.token_ttl;
             let preset =
                 Preset::new(load.workload, ttl.unwrap_or(scenario.blueprint.approle.token_ttl)).await;
             presets.insert(load.workload, preset.map_err(|reason| failed(reason.into()))?);
         }
-        let options = scenario.load_options(index);
         let preset = presets.get(&load.workload);
-        let described = options.and_then(|options| options.request.as_ref());
+        let described = load.options.request.as_ref();
         let Some(spec) = preset.map(|preset| &preset.request).or(described) else {
             if load.workload.is_user_defined() {
                 return Err(failed("it has no `path`".to_owned()));
@@ -95,8 +94,7 @@ pub(super) async fn prepare(
                 written.push(setup.clone());
             }
         }
-        let size = options.and_then(|it| it.size);
-        let work = RequestWork::new(engine.keys.clone(), &spec, size, preset);
+        let work = RequestWork::new(engine.keys.clone(), &spec, load.options.size, preset);
         let tried = patiently(|| work.try_once(&load_client, TRIAL_WITHIN)).await;
         let wrong = tried.map_err(|reason| {
             let method = spec.method.name();

@@ -66,7 +66,7 @@ pub(super) fn send_load_through(balancer: &BalancerKind, scenario: &mut Scenario
                 balanced.connections = Connections::Fresh;
             }
         }
-        scenario.add_load_like(index, balanced);
+        scenario.load.push(balanced);
     }
     scenario.hold_faults_for_slow_observers();
 }

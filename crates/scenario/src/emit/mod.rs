@@ -53,14 +53,7 @@ pub fn as_file(scenario: &Scenario, blueprint_beside: &str, notes: &Notes) -> Re
     file.merge(map! { "keys" => keys, "lease_ttl" => lease_ttl, "warm_up" => warm_up, "steady" => steady });
     file.merge(map! { "unseal_takes" => scenario.deployment.unseal_takes });
     file.merge(map! { "lease_max_ttl" => scenario.deployment.client_path.lease_max_ttl });
-    let actions = (0..).zip(actions).map(|(index, entry)| {
-        let deployment = &scenario.deployment;
-        let mut line = action(entry);
-        line.merge(map! { "timeout" => deployment.action_timeout(index) });
-        line.merge(map! { "disrupts" => deployment.action_disruption(index) });
-        line
-    });
-    file.set("timeline", Node::List(timeline.iter().map(step).chain(actions).collect()));
+    file.set("timeline", Node::List(timeline.iter().map(step).chain(actions.iter().map(action)).collect()));
     let Recovery { within, hold, restore_into } = scenario.recovery;
     file.set(
         "recovery",
@@ -165,7 +158,7 @@ pub(crate) fn set_overrides(file: &mut Node, scenario: &Scenario) {
 
 pub(crate) fn load(scenario: &Scenario, index: usize) -> Result<Node> {
     let load = &scenario.load[index];
-    let options = scenario.load_options(index).cloned().unwrap_or_default();
+    let options = load.options.clone();
     let RatePlan::Constant(rate) = load.rate else { bail!("its load is a ramp") };
     let mut line = map! {
         "workload" => load.workload, "route" => load.route, "rate" => rate,
@@ -188,7 +181,7 @@ pub(crate) fn load(scenario: &Scenario, index: usize) -> Result<Node> {
     Ok(line)
 }
 
-fn action(Action { at, deed, node, actor, status, within }: &Action) -> Node {
+fn action(Action { at, deed, node, actor, status, within, timeout, disrupts }: &Action) -> Node {
     let mut line = map! { "at" => at };
     line.merge(match deed {
         ActionKind::Read { path } => map! { "read" => path },
@@ -202,6 +195,7 @@ fn action(Action { at, deed, node, actor, status, within }: &Action) -> Node {
         ActionKind::Run(program) => map! { "run" => program.command },
     });
     line.merge(map! { "node" => node, "as" => actor, "status" => status, "within" => within });
+    line.merge(map! { "timeout" => timeout, "disrupts" => disrupts });
     line
 }
 

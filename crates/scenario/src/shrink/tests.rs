@@ -241,8 +241,8 @@ fn shrunk_from(path: &Path, rules: Option<&crate::RuleSet>, folder: &RunFolder) 
     ScenarioSource::read(path).unwrap().keep(folder, &planned, rules).unwrap();
     planned.blueprint_file.iter().for_each(|file| folder.keep_blueprint(file).unwrap());
     run.info.scenario = planned.clone();
-    let loads = run.info.scenario.deployment.load.iter_mut();
-    loads.flat_map(|load| &mut load.request).for_each(|request| request.redact());
+    let loads = run.info.scenario.load.iter_mut();
+    loads.flat_map(|load| &mut load.options.request).for_each(|request| request.redact());
     assert_eq!(save_schedule(folder, &run).unwrap(), Some(schedule_path(folder)));
     let schedule = crate::load_scenario(&schedule_path(folder)).unwrap();
     let smallest = search(&schedule.timeline, 1, &mut |_| Some(Outcome::Fails)).smallest.unwrap();

@@ -37,29 +37,6 @@ pub(crate) fn check(
     Some(placed.into_iter().map(|(_, action)| action).collect())
 }
 
-/// The `timeout` of each request that has one, by its index among the sorted actions.
-pub(crate) fn timeouts(checker: &mut ErrorCollector, raw: &[Spanned<RawAction>]) -> Vec<(usize, Span)> {
-    let of_requests = in_order(raw).filter(|(_, action)| action.run.is_none());
-    let timeouts = of_requests.filter_map(|(index, action)| {
-        Some((index, checker.positive_span(action.timeout.as_ref()?, "every request takes some time")?))
-    });
-    timeouts.collect()
-}
-
-/// The `disrupts` of each action that has it, by its index among the sorted actions.
-pub(crate) fn disruptions(checker: &mut ErrorCollector, raw: &[Spanned<RawAction>]) -> Vec<(usize, Span)> {
-    let times = in_order(raw).filter_map(|(index, action)| {
-        Some((index, checker.positive_span(action.disrupts.as_ref()?, "a disruption takes some time")?))
-    });
-    times.collect()
-}
-
-fn in_order(raw: &[Spanned<RawAction>]) -> impl Iterator<Item = (usize, &RawAction)> {
-    let mut sorted: Vec<_> = raw.iter().map(|line| &line.value).collect();
-    sorted.sort_by_key(|action| action.at.value.parse::<Span>().ok());
-    sorted.into_iter().enumerate()
-}
-
 fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option<u8>) -> Option<Action> {
     let raw = &line.value;
     let at = checker.quantity::<Span>(&raw.at);
@@ -73,6 +50,10 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
     let within = optional(&raw.within, |text| {
         checker.positive_span(text, "leave `within` out if the action is done only once")
     });
+    let of_request = raw.timeout.as_ref().filter(|_| raw.run.is_none());
+    let timeout = of_request.and_then(|text| checker.positive_span(text, "every request takes some time"));
+    let disrupts =
+        raw.disrupts.as_ref().and_then(|text| checker.positive_span(text, "a disruption takes some time"));
     let deed = deed?;
     let actor = actor?;
     let within_default = if matches!(deed, ActionKind::Settings(_)) { Some(LEARNT_WITHIN) } else { None };
@@ -88,7 +69,7 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
         return checker.reject(line, message, "add `as: operator`");
     }
     let within = within?.or(within_default);
-    Some(Action { at: at?, deed, node: node?, actor, status: status?, within })
+    Some(Action { at: at?, deed, node: node?, actor, status: status?, within, timeout, disrupts })
 }
 
 fn describe(deed: &ActionKind) -> String {

@@ -23,19 +23,19 @@ pub(crate) fn check(
     checker: &mut ErrorCollector,
     raw: &Spanned<Vec<Spanned<RawLoad>>>,
     blueprint: Option<&Blueprint>,
-) -> Option<(Vec<Load>, Vec<LoadOptions>)> {
+) -> Option<Vec<Load>> {
     let help = "write at least one line such as `- { workload: kv2.read, route: any, rate: 150/s }`";
     checker.not_empty(raw, "load", help)?;
     no_line_twice(checker, &raw.value);
-    let lines = raw.value.iter().enumerate().map(|(index, line)| {
+    let lines = raw.value.iter().map(|line| {
         let mut load = load(checker, &line.value, blueprint)?;
-        request::check(checker, &line.value, index, &mut load).map(|options| (load, options))
+        load.options = request::check(checker, &line.value, &mut load)?;
+        Some(load)
     });
     let lines: Vec<_> = lines.collect();
-    let (loads, mut options): (Vec<Load>, Vec<LoadOptions>) = lines.into_iter().collect::<Option<_>>()?;
-    check_requests(checker, &raw.value, &loads, &options, blueprint);
-    token_ttl::one_for_each_workload(checker, &raw.value, &loads, &options);
-    options.retain(|options| *options != LoadOptions { load: options.load, ..LoadOptions::default() });
+    let loads: Vec<Load> = lines.into_iter().collect::<Option<_>>()?;
+    check_requests(checker, &raw.value, &loads, blueprint);
+    token_ttl::one_for_each_workload(checker, &raw.value, &loads);
     check_revocations(checker, &raw.value, &loads);
 
     let total: f64 = loads.iter().map(|load| load.rate.highest()).sum();
@@ -55,7 +55,7 @@ pub(crate) fn check(
             "use a fixed rate for one of them: with two ramps, it is unclear which one caused a failure";
         return checker.reject(&second.value.rate, "only one load can have a ramp", help);
     }
-    Some((loads, options))
+    Some(loads)
 }
 
 /// What the lines' own requests and sizes mean for the other lines.
@@ -63,12 +63,12 @@ fn check_requests(
     checker: &mut ErrorCollector,
     lines: &[Spanned<RawLoad>],
     loads: &[Load],
-    options: &[LoadOptions],
     blueprint: Option<&Blueprint>,
 ) {
     let mut secret_size = None;
     let mut named = HashMap::new();
-    for ((line, load), options) in lines.iter().zip(loads).zip(options) {
+    for (line, load) in lines.iter().zip(loads) {
+        let options = &load.options;
         let Some(request) = &options.request else {
             if options.size.is_some_and(|size| *secret_size.get_or_insert(size) != size) {
                 let help = "all KV loads share their secrets; give `size` once, or use `workload: request`";
@@ -133,7 +133,7 @@ fn load(checker: &mut ErrorCollector, raw: &RawLoad, blueprint: Option<&Blueprin
     let arrivals = arrivals?;
     let connections = connections?;
     let program = program?;
-    Some(Load { workload, route, rate, arrivals, connections, program })
+    Some(Load { workload, route, rate, arrivals, connections, program, options: LoadOptions::default() })
 }
 
 /// The version of the blueprint's KV mount decides which requests are sent, so that a scenario works with

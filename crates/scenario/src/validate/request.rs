@@ -22,36 +22,19 @@ const BYTES_PER_S_MAX: ByteCount = ByteCount(20_000_000);
 const CONSTANT: [&str; 2] = ["{mount}", "{prefix}"];
 
 /// Also turns the workload `request` into the one that fits its method and path. `None`: an error was found.
-pub(super) fn check(
-    checker: &mut ErrorCollector,
-    raw: &RawLoad,
-    index: usize,
-    load: &mut Load,
-) -> Option<LoadOptions> {
+pub(super) fn check(checker: &mut ErrorCollector, raw: &RawLoad, load: &mut Load) -> Option<LoadOptions> {
     let size = optional(&raw.size, |text| size(checker, text, raw, load));
     let token_ttl = token_ttl::check(checker, raw.token_ttl.as_ref(), load.workload);
     if !load.workload.is_user_defined() {
         no_request_keys(checker, raw, load.workload)?;
-        return Some(LoadOptions {
-            load: index,
-            size: size?,
-            token_ttl: token_ttl?,
-            ..LoadOptions::default()
-        });
+        return Some(LoadOptions { size: size?, token_ttl: token_ttl?, ..LoadOptions::default() });
     }
     let name = optional(&raw.name, |text| checker.kebab_case(text, "name"));
     if let Some(text) = raw.name.as_ref().filter(|text| text.value == TrafficSource::LOAD_NAME) {
         checker.error(text, "this name belongs to the loads of `--audit-log`", "choose another");
     }
     let request = request(checker, raw, &mut load.workload);
-    Some(LoadOptions {
-        load: index,
-        name: name?,
-        from: None,
-        size: size?,
-        token_ttl: token_ttl?,
-        request: Some(request?),
-    })
+    Some(LoadOptions { name: name?, from: None, size: size?, token_ttl: token_ttl?, request: Some(request?) })
 }
 
 fn no_request_keys(checker: &mut ErrorCollector, raw: &RawLoad, workload: Workload) -> Option<()> {
@@ -286,7 +269,7 @@ mod tests {
         assert!(plan.contains("POST auth/up/login/a") && !plan.contains("hunter2"), "{plan}");
         let written = as_file(&scenario, "", &Notes::default()).unwrap();
         assert_eq!(scenario_from_text(Path::new("x.yaml"), &written).unwrap(), scenario, "{written}");
-        scenario.deployment.load[3].request.as_mut().unwrap().redact();
+        scenario.load[3].options.request.as_mut().unwrap().redact();
         assert!(as_file(&scenario, "", &Notes::default()).is_err());
     }
 

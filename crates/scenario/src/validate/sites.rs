@@ -6,7 +6,7 @@ use crate::raw::RawScenario;
 use crate::raw::step::RawAim;
 use crate::spanned::Spanned;
 use std::collections::BTreeSet;
-use vaultquake_model::{FaultKind, LoadOptions, NodeIds, Scenario, Sites, SitesError, StatedSites};
+use vaultquake_model::{FaultKind, NodeIds, Scenario, Sites, SitesError, StatedSites};
 
 /// The sites of a described cluster replace those of the scenario. Outer `None`: an error was found.
 pub(crate) fn read(
@@ -98,16 +98,9 @@ pub(crate) fn check(
 
 /// Only a line that is not in the site of the other clients keeps its `from`.
 pub(crate) fn put_in_place(raw: &RawScenario, sites: Sites, scenario: &mut Scenario) {
-    let lines = &mut scenario.deployment.load;
-    for (load, line) in raw.load.value.iter().enumerate() {
-        let Some(from) = line.value.from.as_ref().filter(|from| from.value != sites.clients) else {
-            continue;
-        };
-        let from = Some(from.value.clone());
-        match lines.iter_mut().find(|options| options.load == load) {
-            Some(options) => options.from = from,
-            None => lines.push(LoadOptions { load, from, ..LoadOptions::default() }),
-        }
+    for (load, line) in scenario.load.iter_mut().zip(&raw.load.value) {
+        let from = line.value.from.as_ref().map(|from| from.value.clone());
+        load.options.from = from.filter(|from| *from != sites.clients);
     }
     scenario.deployment.sites = Some(sites);
 }

@@ -5,7 +5,7 @@ use crate::raw::RawLoad;
 use crate::spanned::Spanned;
 use crate::yaml::Text;
 use std::collections::BTreeMap;
-use vaultquake_model::{AppRole, Load, LoadOptions, Scenario, Span, Workload};
+use vaultquake_model::{AppRole, Load, Scenario, Span, Workload};
 
 /// The servers' default `max_lease_ttl`. They shorten a longer TTL without an error.
 pub const TOKEN_TTL_MAX: Span = Span::from_secs(768 * 3600);
@@ -33,11 +33,10 @@ pub(super) fn one_for_each_workload(
     checker: &mut ErrorCollector,
     lines: &[Spanned<RawLoad>],
     loads: &[Load],
-    options: &[LoadOptions],
 ) {
     let mut first = BTreeMap::new();
-    for ((line, load), options) in lines.iter().zip(loads).zip(options) {
-        if *first.entry(load.workload).or_insert(options.token_ttl) != options.token_ttl {
+    for (line, load) in lines.iter().zip(loads) {
+        if *first.entry(load.workload).or_insert(load.options.token_ttl) != load.options.token_ttl {
             let message = format!("the lines of `{}` differ in `token_ttl`", load.workload);
             checker.error(line, message, "they log in with the same role; give each the same `token_ttl`");
         }
@@ -48,24 +47,16 @@ pub(super) fn one_for_each_workload(
 /// such tokens. The tenants' own must last for the run.
 pub(crate) fn of_database_load(scenario: &mut Scenario) {
     let max_ttl = scenario.blueprint.approle.token_max_ttl.filter(|max| Some(*max) < scenario.lease_ttl);
-    let index = scenario.load.iter().position(|load| load.workload == Workload::DatabaseCreds);
-    let Some((max_ttl, load)) = max_ttl.zip(index) else { return };
-    let lines = &mut scenario.deployment.load;
-    match lines.iter_mut().find(|line| line.load == load) {
-        Some(line) => {
-            line.token_ttl.get_or_insert(max_ttl);
-        }
-        None => lines.push(LoadOptions { load, token_ttl: Some(max_ttl), ..LoadOptions::default() }),
-    }
+    let load = scenario.load.iter_mut().find(|load| load.workload == Workload::DatabaseCreds);
+    let Some((max_ttl, load)) = max_ttl.zip(load) else { return };
+    load.options.token_ttl.get_or_insert(max_ttl);
     scenario.blueprint.approle.token_max_ttl = None;
 }
 
 /// The tenants' roles, as `token_ttl` on `approle.login` changes them. Their maximum is lifted, because the
 /// tenants' own tokens must last for the run.
 pub(crate) fn applied_to(approle: AppRole, scenario: &Scenario) -> AppRole {
-    let mut lines = scenario.deployment.load.iter();
-    let line = lines.find(|line| scenario.load[line.load].workload == Workload::ApproleLogin);
-    match line.and_then(|line| line.token_ttl) {
+    match scenario.token_ttl_of(Workload::ApproleLogin) {
         Some(token_ttl) => AppRole { token_ttl, token_max_ttl: None, ..approle },
         None => approle,
     }
@@ -92,7 +83,7 @@ mod tests {
         let scenario = parse(&lines).unwrap();
         let approle = &scenario.blueprint.approle;
         assert_eq!((approle.token_ttl, approle.token_max_ttl), (super::TOKEN_TTL_MAX, None));
-        assert_eq!(scenario.load_options(0).unwrap().token_ttl, Some(Span::from_secs(90)));
+        assert_eq!(scenario.load[0].options.token_ttl, Some(Span::from_secs(90)));
         assert_eq!(overrides(&scenario)[0], "the tokens of jwt.login via any have a TTL of 1m30s");
         let written = as_file(&scenario, "", &Notes::default()).unwrap();
         assert_eq!(scenario_from_text(Path::new("x.yaml"), &written).unwrap(), scenario, "{written}");

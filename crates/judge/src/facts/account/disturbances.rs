@@ -282,7 +282,7 @@ fn of_actions(facts: &Facts, recovery: &Recovery) -> Vec<Timed> {
     let scenario = &facts.run.info.scenario;
     let timed = |(index, action): (usize, &vaultquake_model::Action)| {
         let is_restore = matches!(action.deed, ActionKind::Restore { .. });
-        let declared_ms = scenario.deployment.action_disruption(index).map(|time| time.as_ms());
+        let declared_ms = action.disrupts.map(|time| time.as_ms());
         let lasts_ms = declared_ms.or(is_restore.then_some(0.0))?;
         let id = format!("a{}", index + 1);
         let time_of = |is_it: &dyn Fn(&Event) -> bool| facts.events().find(|it| is_it(it.1)).map(|it| it.0);

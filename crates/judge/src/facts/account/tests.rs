@@ -183,10 +183,18 @@ fn an_action_explains_a_disruption_only_if_it_declares_it() {
     let mut run = refused(run.build(), 19e3..21e3, 503);
     let deed = ActionKind::Write { path: "sys/step-down".into(), data: serde_json::json!({}) };
     let node = NodeSelector::Leader;
-    run.info.scenario.actions =
-        vec![Action { at: Span::default(), deed, node, actor: Actor::Operator, status: None, within: None }];
+    run.info.scenario.actions = vec![Action {
+        at: Span::default(),
+        deed,
+        node,
+        actor: Actor::Operator,
+        status: None,
+        within: None,
+        timeout: None,
+        disrupts: None,
+    }];
     check(&run, Fail, "the leader changed");
-    run.info.scenario.deployment.action_disruptions = vec![(0, Span::from_secs(1))];
+    run.info.scenario.actions[0].disrupts = Some(Span::from_secs(1));
     assert_eq!(check(&run, Pass, "").account.elections[0].cause.as_deref(), Some("a1"));
     check(&refused(run, 28e3..30e3, 503), Fail, "without a fault that explains it");
 }

@@ -25,6 +25,8 @@ fn with_write(mut run: SavedRun, path: &str, t_ms: f64) -> SavedRun {
         actor: Actor::Operator,
         status: None,
         within: None,
+        timeout: None,
+        disrupts: None,
     });
     with_event(run, t_ms, Event::ActionRequested { action: "a1".into(), what: String::new() })
 }
