@@ -2,6 +2,8 @@
 
 use crate::documents::{AsLines, is_document};
 use crate::error::{Cause, quoted};
+use encoding_rs::{UTF_16BE, UTF_16LE};
+use encoding_rs_io::DecodeReaderBytesBuilder;
 use std::cell::Cell;
 use std::fs::{self, File};
 use std::io::{self, BufRead, BufReader, Cursor, Read};
@@ -55,13 +57,14 @@ pub(crate) fn open<'a>(file: &Path, length: u64, gauge: &'a Gauge) -> Result<imp
             return Err(Cause::Packed { format, command, file: quoted(file) });
         }
     }
-    let unit: Option<fn([u8; 2]) -> u16> = match head[..] {
-        [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => Some(u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..] => Some(u16::from_be_bytes),
+    let encoding = match head[..] {
+        [0xff, 0xfe, ..] | [1..=0xff, 0, 1..=0xff, 0, ..] => Some(UTF_16LE),
+        [0xfe, 0xff, ..] | [0, 1..=0xff, 0, 1..=0xff, ..] => Some(UTF_16BE),
         _ => None,
     };
-    if let Some(unit) = unit {
-        (head, bytes) = peek(Utf16 { bytes, unit, left: Vec::new(), text: Cursor::default() })?;
+    // `>` writes UTF-16 in Windows PowerShell.
+    if encoding.is_some() {
+        (head, bytes) = peek(DecodeReaderBytesBuilder::new().encoding(encoding).build(bytes))?;
     }
     if is_document(&head) {
         bytes = Box::new(AsLines::new(BufReader::with_capacity(BUFFER, bytes)));
@@ -98,28 +101,5 @@ impl<R: Read> Read for UntilDamage<'_, R> {
             }
             result => result,
         }
-    }
-}
-
-/// What `>` writes in Windows PowerShell.
-struct Utf16<'a> {
-    bytes: Bytes<'a>,
-    unit: fn([u8; 2]) -> u16,
-    /// The first half of a surrogate pair, from the end of the previous piece.
-    left: Vec<u16>,
-    text: Cursor<String>,
-}
-
-impl Read for Utf16<'_> {
-    fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        if self.text.fill_buf()?.is_empty() {
-            let mut piece = Vec::with_capacity(BUFFER);
-            self.bytes.by_ref().take(BUFFER as u64).read_to_end(&mut piece)?;
-            let mut units = std::mem::take(&mut self.left);
-            units.extend(piece.as_chunks().0.iter().copied().map(self.unit));
-            self.left.extend(units.pop_if(|last| (0xd800..0xdc00).contains(last)));
-            self.text = Cursor::new(String::from_utf16_lossy(&units));
-        }
-        self.text.read(buffer)
     }
 }

@@ -1,4 +1,5 @@
 //! Decodes text files: UTF-8, UTF-16 with a byte-order mark, and the line endings of any system.
+//! `encoding_rs_io` does not fit, because it replaces invalid bytes and does not say where they are.
 
 /// Why a file is not text, and where its first invalid byte is.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

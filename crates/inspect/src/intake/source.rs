@@ -12,7 +12,8 @@ pub struct Source {
     pub first_line: usize,
     /// The columns by which the file indents each line of the text.
     pub indent: usize,
-    /// With `\n` as line end, and with stand-ins for the placeholders of a template.
+    /// Without a byte-order mark, with `\n` as line end, and with substitutes for the placeholders of a
+    /// template.
     pub text: String,
     /// Whether the file has the text line for line. A chart's default or an escaped string cannot be edited.
     pub is_editable: bool,
@@ -27,7 +28,8 @@ pub struct Source {
 
 impl Source {
     pub fn whole(file: PathBuf, text: &str) -> Self {
-        Self { file, first_line: 1, text: text.replace("\r\n", "\n"), is_editable: true, ..Self::default() }
+        let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n");
+        Self { file, first_line: 1, text, is_editable: true, ..Self::default() }
     }
 
     /// A text that no file has line for line, and that follows from what stands at this place.

@@ -73,7 +73,7 @@ pub(super) fn client_retries_sooner(id: &str, source: &Source) -> Option<Fix> {
 pub(super) fn synchronous_commit(location: &SourceLocation) -> Option<Fix> {
     const KEY: &str = "synchronous_commit";
     let text = read_original(&location.file).ok()?;
-    let line = text.trim_start_matches('\u{feff}').lines().nth(location.line.checked_sub(1)?)?;
+    let line = text.lines().nth(location.line.checked_sub(1)?)?;
     let lower = line.to_ascii_lowercase();
     let separators = [' ', '\t', '=', ':', '"', '\''];
     let rest = lower.split_once(KEY)?.1.trim_start_matches(separators);

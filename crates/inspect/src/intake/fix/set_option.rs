@@ -200,7 +200,7 @@ impl Editor<'_> {
         for (range, new) in splices {
             line.replace_range(range.start - start..range.end - start, &new);
         }
-        let line = line.trim_start_matches('\u{feff}').trim_start();
+        let line = line.trim_start();
         let inserted = vec![format!("{}{line}", indentation(lines.real(index)))];
         Some(Edit { file: lines.source.file.clone(), line: lines.number(index), removed: 1, inserted })
     }

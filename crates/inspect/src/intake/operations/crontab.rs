@@ -91,7 +91,7 @@ fn unparsed(source: &Source) -> Uncertainty {
 
 /// A line in a script or a manual is an example.
 fn is_table(source: &Source, path: &Path) -> bool {
-    let lines = || source.text.trim_start_matches('\u{feff}').lines().map(str::trim);
+    let lines = || source.text.lines().map(str::trim);
     let belongs = |line: &str| {
         line.is_empty()
             || line.starts_with(['#', '*', '@', '{', '$', '%'])
@@ -111,7 +111,7 @@ fn table(source: &Source, path: &Path, reader: &mut Reader) {
         path.parent().is_some_and(|folder| folder.ends_with("cron.d")) || path.ends_with("etc/crontab");
     let cuts = !path.starts_with(BUSYBOX_FOLDER);
     let mut running: Vec<(usize, Calendar)> = Vec::new();
-    let lines = (1..).zip(source.text.trim_start_matches('\u{feff}').lines().map(str::trim));
+    let lines = (1..).zip(source.text.lines().map(str::trim));
     let may_replace = |line: &str| {
         line.starts_with(['{', '$'])
             || line.contains('*') && !line.starts_with('#') && (has_gap(line) || names_the_server(line))

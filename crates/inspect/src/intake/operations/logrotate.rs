@@ -47,7 +47,7 @@ fn is_refused(line: &str) -> bool {
 
 /// `None` if the text is no whole file of logrotate.
 fn parse(source: &Source, reader: &Reader) -> Option<Vec<RotationStanza>> {
-    let lines = (1..).zip(source.text.trim_start_matches('\u{feff}').lines().map(str::trim));
+    let lines = (1..).zip(source.text.lines().map(str::trim));
     let mut lines = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     let words = |line: &str| split(&line.replace('=', " "));
     let mut stanzas = Vec::new();

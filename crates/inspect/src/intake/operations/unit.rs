@@ -21,7 +21,7 @@ pub(super) struct Unit {
 
 impl Unit {
     pub fn parse(source: &Source, path: &Path, uncertainty: Uncertainty) -> Option<Self> {
-        let lines = (1..).zip(source.text.trim_start_matches('\u{feff}').lines().map(str::trim));
+        let lines = (1..).zip(source.text.lines().map(str::trim));
         let mut lines = lines.filter(|(_, line)| !line.starts_with(['#', ';']));
         let (_, mut section) = lines.find(|(_, line)| !line.is_empty() && !line.starts_with(['{', '$']))?;
         if !matches!(section, "[Unit]" | "[Service]" | "[Timer]" | "[Install]") {

@@ -291,7 +291,7 @@ pub fn key_and_value(pair: [Value; 2]) -> Value {
 }
 
 pub fn file_content(source: &Source) -> Value {
-    let content = source.text.trim_start_matches('\u{feff}').to_owned();
+    let content = source.text.clone();
     let lines = (source.first_line..).take(if source.is_editable { content.lines().count() } else { 0 });
     let text = Text { lines: lines.collect(), content, indent: source.indent, ..Text::default() };
     Value::from(Data::Text(text.into())).placed(source.location(1))

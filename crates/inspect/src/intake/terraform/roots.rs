@@ -193,8 +193,7 @@ struct VariableFile<'t> {
 impl<'t> VariableFile<'t> {
     fn read(source: &'t Source, roots: &[&Module], tree: &Tree) -> Option<Self> {
         let stem = file_name(&source.file).trim_end_matches(".json").strip_suffix(".tfvars")?;
-        let body = match serde_json::from_str::<serde_json::Value>(source.text.trim_start_matches('\u{feff}'))
-        {
+        let body = match serde_json::from_str::<serde_json::Value>(&source.text) {
             Ok(json) => Some(Value::from(&json).placed(source.location(1))),
             Err(_) => plain_body(source, tree),
         };

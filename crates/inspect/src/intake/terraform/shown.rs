@@ -40,7 +40,7 @@ impl Shown {
         if !source.text.contains("\"terraform_version\"") || file_name(&source.file).ends_with(".backup") {
             return None;
         }
-        let json: Json = serde_json::from_str(source.text.trim_start_matches('\u{feff}')).ok()?;
+        let json: Json = serde_json::from_str(&source.text).ok()?;
         json.get("format_version").or(json.get("lineage"))?;
         let listed = list(&json);
         let location = source.location(1);

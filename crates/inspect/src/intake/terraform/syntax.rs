@@ -42,7 +42,7 @@ pub struct File {
 impl File {
     /// The error is the place alone, because the parser's message quotes the line.
     pub fn parse(source: &Source) -> Result<Self, SourceLocation> {
-        let text = source.text.trim_start_matches('\u{feff}');
+        let text = &*source.text;
         let body = text.parse::<Body>().map_err(|error| source.location(error.location().line()))?;
         Ok(Self { lines: Lines::new(source.location(1), text), body })
     }

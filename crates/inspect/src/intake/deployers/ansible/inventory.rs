@@ -111,7 +111,7 @@ impl Inventory {
 
     fn add_ini(&mut self, source: &Source) {
         let mut section = "ungrouped";
-        for (number, line) in (1..).zip(source.text.trim_start_matches('\u{feff}').lines()) {
+        for (number, line) in (1..).zip(source.text.lines()) {
             let location = source.location(number);
             let words: Vec<_> = words(line).take_while(|word| !word.starts_with(['#', ';'])).collect();
             let Some((first, rest)) = words.split_first() else { continue };

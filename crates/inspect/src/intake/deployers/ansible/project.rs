@@ -95,7 +95,7 @@ fn may_be_inventory(source: &Source, files: &AnsibleFiles) -> bool {
         return false;
     }
     let is_named = parts().any(|part| part.contains("inventor") || part.contains("hosts"));
-    let has_section = || source.text.lines().any(|line| line.trim_start_matches('\u{feff}').starts_with('['));
+    let has_section = || source.text.lines().any(|line| line.starts_with('['));
     if is_yaml(source) {
         let is_group = |node: &Node| {
             node.entries().iter().all(|(key, _)| matches!(&**key, "hosts" | "children" | "vars"))

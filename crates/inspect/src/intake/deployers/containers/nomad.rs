@@ -24,7 +24,7 @@ const FOLDERS: [(&str, &str); 3] =
 pub fn stacks(tree: &Tree) -> Vec<Stack> {
     let is_job = |source: &&Source| {
         has_extension(&source.file, &["nomad", "hcl", "job"])
-            && source.text.lines().any(|line| line.trim_start_matches('\u{feff}').starts_with("job "))
+            && source.text.lines().any(|line| line.starts_with("job "))
             && names_the_server(&source.text)
     };
     let jobs = tree.sources().filter(is_job).filter_map(|source| job(source, tree));
@@ -111,8 +111,7 @@ fn value(expression: &Expression, context: &Json) -> Json {
 /// A block is an entry under its type, which may be repeated.
 fn node(body: &Body, location: SourceLocation, source: &Source, context: &Json, tree: &Tree) -> Node {
     let entry = |structure: &Structure| {
-        let before =
-            structure.span().and_then(|span| source.text.trim_start_matches('\u{feff}').get(..span.start));
+        let before = structure.span().and_then(|span| source.text.get(..span.start));
         let location = source.location(before.unwrap_or_default().matches('\n').count() + 1);
         match structure {
             Structure::Block(block) => {

@@ -32,9 +32,7 @@ pub fn folder(file: &Path) -> &Path {
 
 pub fn projects(tree: &Tree) -> Vec<Project> {
     let is_compose = |source: &&Source| {
-        let has_key = |line: &str| {
-            ["services:", "include:"].iter().any(|key| line.trim_start_matches('\u{feff}').starts_with(key))
-        };
+        let has_key = |line: &str| ["services:", "include:"].iter().any(|key| line.starts_with(key));
         has_extension(&source.file, &["yml", "yaml"]) && source.text.lines().any(has_key)
     };
     let sources: Vec<_> = tree.sources().filter(is_compose).collect();

@@ -157,7 +157,7 @@ impl Image {
 
 /// Each keyword in upper case, with the rest of its lines.
 fn instructions(dockerfile: &Source) -> Vec<(String, Source)> {
-    let lines = (1..).zip(dockerfile.text.trim_start_matches('\u{feff}').lines().map(str::trim));
+    let lines = (1..).zip(dockerfile.text.lines().map(str::trim));
     let mut lines = lines.filter(|(_, line)| !line.is_empty() && !line.starts_with('#'));
     let mut found = Vec::new();
     while let Some((number, line)) = lines.next() {

@@ -27,8 +27,7 @@ pub struct Rendered {
 /// `None` if the text is no Jinja, or takes too long.
 pub fn render(source: &Source, scope: &Scope, includable: &[(String, &Source)]) -> Option<Rendered> {
     let texts = includable.iter().map(|(name, source)| (name.clone(), source.text.clone())).collect();
-    let output =
-        Budget::for_file(&source.file, || scope.run(source.text.trim_start_matches('\u{feff}'), texts))?;
+    let output = Budget::for_file(&source.file, || scope.run(&source.text, texts))?;
     let mut templates: BTreeMap<_, _> =
         includable.iter().map(|(name, source)| (name.clone(), (*source).clone())).collect();
     templates.insert(MAIN.to_owned(), source.clone());
