@@ -73,7 +73,7 @@ impl World {
     fn new() -> Self {
         let root = tempfile::tempdir().unwrap();
         let binary = program("OpenBao v2.7.2 (0)", &root.path().join("executed"));
-        let sha256 = Sha256::digest(&binary).iter().map(|byte| format!("{byte:02x}")).collect();
+        let sha256 = hex::encode(Sha256::digest(&binary));
         let world = Self { root, sha256 };
         for folder in [world.bin(), world.cache()] {
             fs::create_dir(folder).unwrap();

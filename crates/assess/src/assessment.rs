@@ -327,11 +327,9 @@ impl Spread {
 
     /// The least, the median and the most. All are 0 without values.
     pub fn from_samples(samples: &[f64]) -> Self {
-        let mut sorted = samples.to_vec();
-        sorted.sort_by(f64::total_cmp);
-        let Some(last) = sorted.len().checked_sub(1) else { return Self::default() };
-        let typical = sorted[last / 2].midpoint(sorted[last.div_ceil(2)]);
-        Self { low: sorted[0], typical, high: sorted[last] }
+        let values = || samples.iter().copied();
+        let Some(typical) = vaultquake_model::median(values()) else { return Self::default() };
+        Self { low: values().fold(typical, f64::min), typical, high: values().fold(typical, f64::max) }
     }
 }
 

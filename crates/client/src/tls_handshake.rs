@@ -73,7 +73,7 @@ pub async fn tls_handshake(
 
 /// Identifies a certificate.
 pub fn fingerprint(certificate: &[u8]) -> String {
-    Sha256::digest(certificate).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(certificate))
 }
 
 fn has_expired(error: &io::Error) -> bool {

@@ -14,8 +14,6 @@ const LENIENT: GeneralPurpose = GeneralPurpose::new(
 
 /// Decodes one key as a server does: from hexadecimal digits or base64.
 pub(super) fn key_bytes(word: &str) -> Option<Vec<u8>> {
-    let is_hex = word.len().is_multiple_of(2) && word.bytes().all(|byte| byte.is_ascii_hexdigit());
-    let hex = || (0..word.len()).step_by(2).filter_map(|at| u8::from_str_radix(&word[at..at + 2], 16).ok());
-    let bytes = if is_hex { hex().collect() } else { LENIENT.decode(word).ok()? };
+    let bytes = hex::decode(word).or_else(|_| LENIENT.decode(word)).ok()?;
     if KEY_BYTES.contains(&bytes.len()) { Some(bytes) } else { None }
 }

@@ -189,7 +189,7 @@ mod tests {
     }
 
     fn hex(number: u8) -> String {
-        key(number).iter().map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(key(number))
     }
 
     #[test]

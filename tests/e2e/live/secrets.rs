@@ -92,7 +92,7 @@ pub fn planted_ones_are_found() {
         let spelled = [
             PADDED.encode(&inside),
             GeneralPurpose::new(&URL_SAFE, NO_PAD).encode(&inside[1..]),
-            inside.iter().map(|byte| format!("{byte:02x}")).collect(),
+            hex::encode(inside),
             // The bytes of a key are not text, so the other encodings do not apply to them.
             text.bytes().map(|byte| format!("%{byte:02X}")).collect(),
             serde_json::to_string(&text).unwrap(),

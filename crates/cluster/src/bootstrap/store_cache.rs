@@ -46,7 +46,7 @@ impl SavedState {
 
     fn at(root: &Path, server: &str, contents: &serde_json::Value, is_filled: bool) -> Self {
         let digest = Sha256::digest(format!("{FORMAT}\n{server}\n{contents}"));
-        let key: String = digest.iter().take(16).map(|byte| format!("{byte:02x}")).collect();
+        let key = hex::encode(&digest[..16]);
         Self { folder: root.join(key), is_filled }
     }
 

@@ -27,7 +27,7 @@ impl Sha256 {
 
     /// 64 lower-case hexadecimal digits.
     pub fn hex(self) -> String {
-        self.0.finish().as_ref().iter().map(|byte| format!("{byte:02x}")).collect()
+        hex::encode(self.0.finish())
     }
 }
 

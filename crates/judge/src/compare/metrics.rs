@@ -2,7 +2,7 @@
 
 use vaultquake_model::{
     Bound, Comparison, Direction, LevelFigure, ObjectiveId, ObjectiveRow, RunResult, Sample, ServiceLevel,
-    Unit, Verdict,
+    Unit, Verdict, median,
 };
 
 /// A measured metric of a run.
@@ -74,7 +74,7 @@ pub fn sample(values: &[f64]) -> Sample {
     let sorted = sorted(values);
     Sample {
         runs: sorted.len(),
-        median: median(&sorted),
+        median: median(sorted.iter().copied()).unwrap_or(f64::NAN),
         min: sorted.first().copied().unwrap_or(f64::NAN),
         max: sorted.last().copied().unwrap_or(f64::NAN),
     }
@@ -84,15 +84,6 @@ pub fn sorted(values: &[f64]) -> Vec<f64> {
     let mut sorted = values.to_vec();
     sorted.sort_by(f64::total_cmp);
     sorted
-}
-
-/// The values must be sorted.
-pub fn median(sorted: &[f64]) -> f64 {
-    match sorted.len() {
-        0 => f64::NAN,
-        len if len % 2 == 1 => sorted[len / 2],
-        len => f64::midpoint(sorted[len / 2 - 1], sorted[len / 2]),
-    }
 }
 
 #[cfg(test)]
@@ -124,7 +115,5 @@ mod tests {
         assert_eq!(direction("= 0"), Direction::Lower);
         assert_eq!(direction("= 1 h"), Direction::Neither);
         assert_eq!(direction("found"), Direction::Neither);
-        assert_eq!(median(&[1.0, 2.0, 4.0]), 2.0);
-        assert_eq!(median(&[1.0, 2.0, 4.0, 8.0]), 3.0);
     }
 }

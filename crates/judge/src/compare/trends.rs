@@ -1,9 +1,9 @@
 //! Runs in the order of time: whether the last one is within the range of the earlier ones.
 
 use super::comparable_runs::line;
-use super::metrics::{self, Metric, median, sorted};
+use super::metrics::{self, Metric, sorted};
 use std::collections::BTreeMap;
-use vaultquake_model::{Band, Change, Direction, FigureTrend, PastRun, ScenarioTrend, TrendPoint};
+use vaultquake_model::{Band, Change, Direction, FigureTrend, PastRun, ScenarioTrend, TrendPoint, median};
 
 /// The number of earlier runs that are needed for a range.
 const EARLIER_MIN: usize = 5;
@@ -69,9 +69,9 @@ fn band(earlier: &[f64]) -> Option<Band> {
         return None;
     }
     let values = sorted(earlier);
-    let middle = median(&values);
+    let middle = median(values.iter().copied()).unwrap_or(f64::NAN);
     let deviations: Vec<f64> = values.iter().map(|value| (value - middle).abs()).collect();
-    let half = DEVIATIONS * NORMAL * median(&sorted(&deviations));
+    let half = DEVIATIONS * NORMAL * median(deviations).unwrap_or(f64::NAN);
     let lowest = values[0];
     let highest = values[values.len() - 1];
     let (low, high) = if half > 0.0 {

@@ -2,10 +2,9 @@
 //! load runs in both.
 
 use super::{Checked, violation};
-use crate::compare::metrics;
 use crate::facts::{Facts, QuietPeriod};
 use vaultquake_model::{
-    Event, InvariantRow, RequestCost, UpgradeSide, Verdict, VersionCost, ViolationCode as Code,
+    Event, InvariantRow, RequestCost, UpgradeSide, Verdict, VersionCost, ViolationCode as Code, median,
 };
 
 /// Fewer seconds or reads have no reliable median.
@@ -83,20 +82,19 @@ fn request_cost(facts: &Facts, period: &QuietPeriod) -> RequestCost {
     let requests = || facts.of_loads(|_| true).sent_within(period.start_ms, period.end_ms);
     let per_ms = requests().count() as f64 / (period.end_ms - period.start_ms);
     let per_request_ms = |used: fn(Second) -> f64| {
-        let cpu = median(seconds(facts, period).map(used).collect(), SECONDS_MIN);
+        let cpu = median_of(seconds(facts, period).map(used).collect(), SECONDS_MIN);
         cpu.filter(|cpu| *cpu > 0.0 && per_ms > 0.0).map(|cpu| cpu / per_ms)
     };
     let reads = requests().filter(|request| request.is_served && request.op.reads_a_secret());
     RequestCost {
         cpu_ms: per_request_ms(|second| second.servers),
         own_cpu_ms: per_request_ms(|second| second.harness),
-        read_ms: median(reads.map(|read| read.done_ms() - read.sent_ms()).collect(), READS_MIN),
+        read_ms: median_of(reads.map(|read| read.done_ms() - read.sent_ms()).collect(), READS_MIN),
     }
 }
 
-fn median(mut values: Vec<f64>, count_min: usize) -> Option<f64> {
-    values.sort_by(f64::total_cmp);
-    if values.len() < count_min { None } else { Some(metrics::median(&values)) }
+fn median_of(values: Vec<f64>, count_min: usize) -> Option<f64> {
+    if values.len() < count_min { None } else { median(values) }
 }
 
 #[cfg(test)]

@@ -31,7 +31,7 @@ impl AwsCredentials {
         };
         let signature =
             scope.split('/').chain([&*signed]).fold(format!("AWS4{}", self.secret_key).into(), next);
-        let signature: String = signature.iter().map(|byte| format!("{byte:02x}")).collect();
+        let signature = hex::encode(signature);
         let credential = format!("{}/{scope}", self.access_key);
         let value =
             format!("AWS4-HMAC-SHA256 Credential={credential}, SignedHeaders={names}, Signature={signature}");

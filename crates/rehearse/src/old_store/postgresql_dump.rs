@@ -38,9 +38,8 @@ pub(super) fn read(text: impl BufRead) -> Result<Entries> {
 
 fn row(line: &str) -> Option<(String, Vec<u8>)> {
     let [_, path, key, value] = line.split('\t').collect::<Vec<_>>()[..] else { return None };
-    let hex = if value == "\\N" { "" } else { value.strip_prefix("\\\\x")? };
-    let bytes = (0..hex.len()).step_by(2).map(|at| u8::from_str_radix(hex.get(at..at + 2)?, 16).ok());
-    Some((unescaped(path.strip_prefix('/')?) + &unescaped(key), bytes.collect::<Option<_>>()?))
+    let digits = if value == "\\N" { "" } else { value.strip_prefix("\\\\x")? };
+    Some((unescaped(path.strip_prefix('/')?) + &unescaped(key), hex::decode(digits).ok()?))
 }
 
 fn unescaped(field: &str) -> String {

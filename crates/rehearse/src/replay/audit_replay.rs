@@ -99,7 +99,7 @@ pub fn hash(salt: &hmac::Key, name: &str) -> String {
 
 pub fn hex_hmac(key: &hmac::Key, name: &str) -> String {
     let tag = hmac::sign(key, name.as_bytes());
-    tag.as_ref().iter().fold(String::new(), |text, byte| text + &format!("{byte:02x}"))
+    hex::encode(tag)
 }
 
 fn names(survey: &Survey, objects: &Objects) -> BTreeSet<String> {

@@ -210,9 +210,7 @@ fn fingerprint_with(edit: &Edit, concealed: fn(&str) -> &str) -> String {
         });
         shown += &format!("\n{name}\n{before}\n{after}");
     }
-    digest(&SHA256, shown.as_bytes()).as_ref()[..6]
-        .iter()
-        .fold("@".to_owned(), |text, byte| format!("{text}{byte:02x}"))
+    format!("@{}", hex::encode(&digest(&SHA256, shown.as_bytes()).as_ref()[..6]))
 }
 
 /// Where the API has it.

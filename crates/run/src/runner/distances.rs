@@ -15,7 +15,9 @@ use vaultquake_cluster::tasks::join_all;
 use vaultquake_load::LoadEngine;
 use vaultquake_model::error::{Context, Result};
 use vaultquake_model::record::Journal;
-use vaultquake_model::{Distance, Event, LinkMap, NodeId, Party, ProbeWhen, Scenario, Sender, Sites, bail};
+use vaultquake_model::{
+    Distance, Event, LinkMap, NodeId, Party, ProbeWhen, Scenario, Sender, Sites, bail, median,
+};
 
 /// The requests with which the distance of clients is measured. The first ones may open a connection.
 const REQUESTS: usize = 7;
@@ -210,11 +212,6 @@ async fn request_ms(endpoint: &Endpoint) -> Option<f64> {
         times_ms.push(began.elapsed().as_secs_f64() * 1e3);
     }
     median(times_ms)
-}
-
-fn median(mut values: Vec<f64>) -> Option<f64> {
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied()
 }
 
 #[cfg(test)]

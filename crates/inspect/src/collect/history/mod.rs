@@ -16,7 +16,7 @@ use scope::Scope;
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use vaultquake_model::error::Result;
-use vaultquake_model::{Span, bail};
+use vaultquake_model::{Span, bail, median};
 
 const DAY_S: i64 = 86_400;
 const HISTORY_S: i64 = 90 * DAY_S;
@@ -167,16 +167,11 @@ async fn mark_outages_with_writes_uncertain(
     Ok(())
 }
 
-fn median(mut values: Vec<f64>) -> Option<f64> {
-    values.sort_by(f64::total_cmp);
-    values.get(values.len() / 2).copied()
-}
-
 fn scrape_interval(series: &[Series]) -> Option<i64> {
     let pauses = series.iter().flat_map(|target| {
         target.points().zip(target.points().skip(1)).map(|(one, next)| (next.0 - one.0) as f64)
     });
-    Some(median(pauses.collect())? as i64)
+    Some(median(pauses)? as i64)
 }
 
 /// The median slope between points that are half the time apart. So neither a failover nor a weekend moves
@@ -186,7 +181,7 @@ fn growth(points: &[(i64, f64)]) -> Option<LeaseGrowth> {
     let (early, late) = points.split_at(points.len() / 2);
     let slopes = early.iter().zip(late).map(|(one, other)| (other.1 - one.1) / (other.0 - one.0) as f64);
     Some(LeaseGrowth {
-        per_day: (median(slopes.collect())? * DAY_S as f64).round(),
+        per_day: (median(slopes)? * DAY_S as f64).round(),
         observed: Span::from_secs(late.last()?.0.abs_diff(early.first()?.0)),
     })
 }

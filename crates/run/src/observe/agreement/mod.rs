@@ -216,7 +216,7 @@ async fn read_path(client: &Client, path: &str) -> NodeResponse {
 /// Only a digest, because the response may be secret.
 fn answer(node: &Node, reply: &NodeResponse) -> NodeAnswer {
     let digest = Sha256::digest(reply.body.to_string());
-    let digest = digest.iter().take(4).map(|byte| format!("{byte:02x}")).collect();
+    let digest = hex::encode(&digest[..4]);
     NodeAnswer { node: node.id.clone(), status: reply.status, digest }
 }
 

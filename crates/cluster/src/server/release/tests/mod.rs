@@ -33,7 +33,7 @@ fn zip(name: &str, says: &str) -> Vec<u8> {
 }
 
 fn list_of(zip: &[u8], version: &str) -> Vec<u8> {
-    let hash: String = Sha256::digest(zip).iter().map(|byte| format!("{byte:02x}")).collect();
+    let hash = hex::encode(Sha256::digest(zip));
     format!("{}  vault_{version}_plan9_386.zip\n{hash}  {}\n", "0".repeat(64), file(version)).into_bytes()
 }
 

@@ -18,7 +18,7 @@ const OF_MAKERS: &[u8] = b"the makers' binary";
 const CLOSED: &str = "http://127.0.0.1:0";
 
 fn hash(content: &[u8]) -> String {
-    Sha256::digest(content).iter().map(|byte| format!("{byte:02x}")).collect()
+    hex::encode(Sha256::digest(content))
 }
 
 fn archive(binary: &[u8]) -> Vec<u8> {
