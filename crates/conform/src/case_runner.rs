@@ -53,7 +53,7 @@ pub async fn run(
             }
             _ => outcome(follow(subject, case, Arc::default(), limits.case_within).await),
         };
-        let expected = divergences.listed_or_inherited(case.id, &subject.server);
+        let (expected, inherited_from) = divergences.listed_or_inherited(case.id, &subject.server).unzip();
         // A known difference that is gone fails the suite too.
         let can_fail = expected.is_some() || matches!(outcome, CaseOutcome::Differs { .. });
         if can_fail
@@ -68,6 +68,7 @@ pub async fn run(
             source: case.source.document().into(),
             outcome,
             expected,
+            inherited_from: inherited_from.flatten(),
             took_ms: began.elapsed().as_secs_f64() * 1e3,
         };
         finished(&result);

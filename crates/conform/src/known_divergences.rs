@@ -3,7 +3,7 @@
 use serde::Deserialize;
 use std::collections::BTreeMap;
 use vaultquake_input::line_and_message;
-use vaultquake_model::{CaseResult, ONLY, ReleaseMatch, ReleaseMatcher, Server};
+use vaultquake_model::{ONLY, ReleaseMatch, ReleaseMatcher, Server};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -87,23 +87,22 @@ impl Divergences {
         });
     }
 
-    /// The reason, if this case is listed as differing on this server.
-    pub fn expected(&self, case: &str, server: &Server) -> Option<&str> {
-        let fits = |known: &&Divergence| {
-            known.case == case && known.listed().any(|(product, seen)| server.is_release(product, seen))
-        };
-        self.divergences.iter().find(fits).map(|known| known.reason.as_str())
-    }
-
-    /// The reason, if the difference is listed for this server or the server inherits it.
-    pub(crate) fn listed_or_inherited(&self, case: &str, server: &Server) -> Option<String> {
+    /// The reason, if the difference is listed for this server or the server inherits it. In the second
+    /// case it comes with the older version.
+    pub(crate) fn listed_or_inherited(
+        &self,
+        case: &str,
+        server: &Server,
+    ) -> Option<(String, Option<String>)> {
         let matcher = ReleaseMatcher::new(server, self.divergences.iter().flat_map(Divergence::listed));
         let of_case = self.divergences.iter().filter(|known| known.case == case);
         let matches = of_case.filter_map(|known| Some((matcher.find(known.listed())?, &known.reason)));
         let ((how, version), reason) = matches.min_by_key(|((how, _), _)| *how)?;
         match how {
-            ReleaseMatch::Only | ReleaseMatch::Listed => Some(reason.clone()),
-            ReleaseMatch::Inherited => Some(CaseResult::inherited_reason(&version, reason)),
+            ReleaseMatch::Only | ReleaseMatch::Listed => Some((reason.clone(), None)),
+            ReleaseMatch::Inherited => {
+                Some((format!("inherited from {version}: {reason}"), Some(version.to_string())))
+            }
             ReleaseMatch::Earlier => None,
         }
     }
@@ -118,7 +117,9 @@ mod tests {
         let mut known = Divergences::committed().unwrap();
         known.accept("own".into(), Server { product: "openbao".into(), version: "99.0.0".into() }, "a");
         let reason = |case: &str, version: &str| {
-            known.listed_or_inherited(case, &Server { product: "openbao".into(), version: version.into() })
+            known
+                .listed_or_inherited(case, &Server { product: "openbao".into(), version: version.into() })
+                .map(|(reason, _)| reason)
         };
         let lasting = "sys/metrics/raft-leader";
         let fixed = "approle/secret-id/expires";

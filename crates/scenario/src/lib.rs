@@ -68,7 +68,9 @@ pub use misleading_characters::{invisible_characters, read_yaml_with};
 pub use random_timeline::with_faults_drawn;
 pub use resolve::{load_scenario, load_scenario_given, load_scenario_with, scenario_from_text};
 pub use schema::schema;
-pub use server_config::{ConfigError, adapt_config, describe_config, fit_config_to_copy, read_config};
+pub use server_config::{
+    ConfigError, StanzaError, adapt_config, describe_config, fit_config_to_copy, read_config,
+};
 pub use stretch::stretch;
 pub use suite_file::{
     SUITE_TIME_MAX, is_suite, load_suite, load_suite_and_policy, shipped_suites, suite_from_text,

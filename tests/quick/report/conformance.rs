@@ -15,6 +15,7 @@ fn case(id: &str, outcome: CaseOutcome, expected: Option<&str>) -> CaseResult {
         source: "AlphaPulse: Deploy Vault HA Cluster".into(),
         outcome,
         expected: expected.map(str::to_owned),
+        inherited_from: None,
         took_ms: 12.5,
     }
 }
@@ -77,13 +78,14 @@ fn surprises_fail_and_what_was_not_judged_is_no_pass() {
 
 #[test]
 fn a_new_release_fails_only_for_what_is_new_and_every_report_names_that_and_what_is_fixed() {
-    let inherited = CaseResult::inherited_reason("2.6.1", "it always did");
+    let inherited = |id, outcome| CaseResult {
+        inherited_from: Some("2.6.1".into()),
+        ..case(id, outcome, Some("it always did"))
+    };
     let mut result = sample();
     result.servers.truncate(1);
-    result.servers[0].cases = vec![
-        case("lasting", differs(), Some(&inherited)),
-        case("mended", CaseOutcome::Conforms, Some(&inherited)),
-    ];
+    result.servers[0].cases =
+        vec![inherited("lasting", differs()), inherited("mended", CaseOutcome::Conforms)];
     assert_eq!(ConformanceResult::verdict_of(&result.servers), Verdict::Pass);
     result.servers[0].cases.push(case("fresh", differs(), None));
     assert_eq!(ConformanceResult::verdict_of(&result.servers), Verdict::Fail);

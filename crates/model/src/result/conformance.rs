@@ -35,10 +35,12 @@ pub struct CaseResult {
     pub source: String,
     #[serde(flatten)]
     pub outcome: CaseOutcome,
-    /// Why the divergence is known; from the committed file of known divergences. See
-    /// [`Self::inherited_from`].
+    /// Why the divergence is known; from the committed file of known divergences.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub expected: Option<String>,
+    /// The older version for which the divergence is listed, if it is not listed for this one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub inherited_from: Option<String>,
     pub took_ms: f64,
 }
 
@@ -81,29 +83,16 @@ pub enum CaseStatus {
     Broken,
 }
 
-/// How `expected` begins if the difference is listed only for an older version.
-const INHERITED: &str = "inherited from ";
-
 impl CaseResult {
-    /// The text of `expected` for a difference that is inherited from this version.
-    pub fn inherited_reason(version: &str, reason: &str) -> String {
-        format!("{INHERITED}{version}: {reason}")
-    }
-
-    /// The older version from which the known difference is inherited.
-    pub fn inherited_from(&self) -> Option<&str> {
-        Some(self.expected.as_deref()?.strip_prefix(INHERITED)?.split_once(": ")?.0)
-    }
-
     /// Whether the server conforms where the version that it inherits from differed.
     pub fn is_fixed(&self) -> bool {
-        self.outcome == CaseOutcome::Conforms && self.inherited_from().is_some()
+        self.outcome == CaseOutcome::Conforms && self.inherited_from.is_some()
     }
 
     pub fn standing(&self) -> CaseStatus {
         // An inherited entry makes no claim about this version, so it cannot be out of date.
         let differs = matches!(self.outcome, CaseOutcome::Differs { .. });
-        let expected = if differs || self.inherited_from().is_none() { self.expected.as_ref() } else { None };
+        let expected = if differs || self.inherited_from.is_none() { self.expected.as_ref() } else { None };
         match (&self.outcome, expected) {
             (CaseOutcome::Conforms, None) => CaseStatus::Conforms,
             (CaseOutcome::Differs { .. }, Some(_)) => CaseStatus::KnownDivergence,

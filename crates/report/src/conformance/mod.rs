@@ -20,7 +20,7 @@ fn remarkable_cases(server: &ServerConformance) -> impl Iterator<Item = &CaseRes
 
 /// For a server that inherits known differences: from which version, what is new and what is fixed.
 fn inheritance(server: &ServerConformance) -> Option<String> {
-    let older = server.cases.iter().find_map(CaseResult::inherited_from)?;
+    let older = server.cases.iter().find_map(|case| case.inherited_from.as_deref())?;
     let ids = |wanted: fn(&CaseResult) -> bool| {
         let ids: Vec<_> =
             server.cases.iter().filter(|case| wanted(case)).map(|case| case.id.as_str()).collect();

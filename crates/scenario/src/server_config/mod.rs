@@ -24,4 +24,4 @@ pub use describe::describe_config;
 pub use fit_scenario::fit_config_to_copy;
 pub(crate) use fit_scenario::{put_in_place, tune};
 pub(crate) use hosts::hosts;
-pub use read::{ConfigError, adapt as adapt_config, read_config};
+pub use read::{ConfigError, StanzaError, adapt as adapt_config, read_config};

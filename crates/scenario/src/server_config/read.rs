@@ -65,6 +65,14 @@ pub(super) fn paths_of(checker: &mut ErrorCollector, named: &Spanned<RawPaths>) 
 
 /// Like [`read_config`], for files that are parsed already.
 ///
+/// A mistake that is in a stanza of this name, such as `listener`.
+#[derive(Debug, thiserror::Error)]
+#[error("{message}")]
+pub struct StanzaError {
+    pub stanza: &'static str,
+    message: String,
+}
+
 /// # Errors
 /// The files lack what every server needs.
 pub fn adapt(files: &[ConfigFile]) -> Result<ServerConfig> {
@@ -158,10 +166,9 @@ fn listener(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<()>
     let has_certificate = has("tls_cert_file") && has("tls_key_file");
     if !chosen.1.is_on("tls_disable") && !has_certificate {
         if !entries.iter().any(|entry| entry.name().starts_with("tls_acme_")) {
-            return Err("the listener has neither `tls_disable = true` nor both `tls_cert_file` and \
-                        `tls_key_file`, so a server has no certificate; check their spelling and their \
-                        place"
-                .into());
+            let message = "the listener has neither `tls_disable = true` nor both `tls_cert_file` and \
+                           `tls_key_file`, so a server has no certificate; check their spelling and their place";
+            return Err(StanzaError { stanza: "listener", message: message.into() }.into());
         }
         config.note(Added, "listener.tls_cert_file", CERTIFICATES);
     }
@@ -174,7 +181,8 @@ fn seal(config: &mut ServerConfig, stanzas: &[(String, &Hcl)]) -> Result<()> {
         let named = format!("seal \"{}\"", shown(kind));
         let types: Vec<_> = all_types("seal").into_iter().collect();
         if !types.contains(&kind.as_str()) && !config.has_seal_plugin {
-            bail!("no server has a {named}; the types are {}", types.join(", "));
+            let message = format!("no server has a {named}; the types are {}", types.join(", "));
+            return Err(StanzaError { stanza: "seal", message }.into());
         }
         if body.is_on("disabled") || config.seal.is_some() {
             config.note(LeftOut, named, "the nodes have one seal, and it is not migrated");

@@ -9,7 +9,7 @@ use vaultquake_input::client_path::is_in;
 use vaultquake_input::configcheck::Address;
 use vaultquake_input::{ConfigFile, Hcl, InputError};
 use vaultquake_model::ServerConfig;
-use vaultquake_scenario::adapt_config;
+use vaultquake_scenario::{StanzaError, adapt_config};
 
 #[derive(Clone)]
 pub struct Node {
@@ -55,13 +55,11 @@ impl Node {
             .map(|stanza| Located { value: stanza.kind, location: stanza.location });
         let storage = storage
             .unwrap_or_else(|| Located { value: String::new(), location: texts[0].source.location(1) });
-        let config = config.map_err(|reason| {
-            let reason = reason.to_string();
-            let listener = files.stanzas("listener").into_iter().find(|_| reason.starts_with("the listener"));
-            let seal = files.stanzas("seal").into_iter().find(|_| reason.contains("a seal "));
-            let location =
-                listener.or(seal).map_or_else(|| storage.location.clone(), |stanza| stanza.location);
-            InputError::at(&location.file, location.line, reason)
+        let config = config.map_err(|error| {
+            let stanza =
+                error.find::<StanzaError>().and_then(|it| files.stanzas(it.stanza).into_iter().next());
+            let location = stanza.map_or_else(|| storage.location.clone(), |stanza| stanza.location);
+            InputError::at(&location.file, location.line, error.to_string())
         })?;
         Ok(Self { texts, files, config, storage })
     }
