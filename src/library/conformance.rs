@@ -14,9 +14,9 @@ use vaultquake_scenario::find_blueprint;
 
 /// Tests whether a running server behaves as documented.
 ///
-/// The cases create mounts, policies and tokens whose names begin with `vq-`, and remove them at the end. They
-/// never seal or restart the server. If your program is killed meanwhile, those stay on the server, so use
-/// `vaultquake conform --addr` for a server that is not yours alone.
+/// The cases create mounts, policies and tokens whose names begin with `vq-`, and remove them at the end.
+/// They never seal or restart the server. If your program is killed meanwhile, those stay on the server, so
+/// use `vaultquake conform --addr` for a server that is not yours alone.
 #[must_use = "nothing runs until `run` is awaited"]
 pub struct Conformance {
     address: String,

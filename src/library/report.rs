@@ -19,7 +19,7 @@ pub struct Report {
 impl Report {
     /// Reads a run folder, and writes nothing to it. It is an error if Vaultquake itself failed in that run.
     pub fn open(folder: impl Into<PathBuf>) -> Result<Self, Error> {
-        let folder = RunFolder::at(&folder.into());
+        let folder = RunFolder::at(folder.into());
         let (judged, charts) = read_judged(&folder).map_err(Error::new)?;
         match judged.harness_failed {
             None => Ok(Self { folder, result: judged.result, charts }),

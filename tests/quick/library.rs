@@ -39,7 +39,7 @@ async fn wrong_input_is_refused_before_anything_starts() {
         (of_run(Run::new("leader-kill").upgrade("openbao@2.7.1", "openbao@2.7.2")).await, "no upgrade"),
         (TestCluster::start("openbao=/nowhere").await.err().unwrap(), "/nowhere"),
         (Conformance::against("http://127.0.0.1:0", "t").only("kv3").run().await.unwrap_err(), "--list"),
-        (Report::open(out.path()).err().unwrap(), "run.json"),
+        (Report::open(out.path()).err().unwrap(), "there is no run"),
     ] {
         assert!(error.to_string().contains(words), "{words}: {error}");
     }

@@ -20,8 +20,8 @@
 //! snapshot, and [`restore_drill`] takes their place. For `--migrate`, [`old_store`] reads another storage,
 //! and [`storage_migration`] moves it.
 //!
-//! [`command`] has the commands, and its module `upgrade` calls steps 4 to 7 in turn. Before that, [`platform`]
-//! follows the plan on a copy of the team's Compose project or Helm release.
+//! [`command`] has the commands, and its module `upgrade` calls steps 4 to 7 in turn. Before that,
+//! [`platform`] follows the plan on a copy of the team's Compose project or Helm release.
 //!
 //! Internal: the library is the crate `vaultquake`.
 

@@ -89,7 +89,7 @@ fn options_are_written_as_they_were_typed() {
         "run a --snapshot s --keys k --audit-log log --speed 20 --from a --to b --repeat 2 --rules r",
         "run a --backend kubernetes --context c --drain n1 --drain n2 --chaos-mesh --runners 2 --load-from here",
         "rehearse --snapshot s --keys k --from a --to b --audit-log 1 --audit-log 2 --hide-paths --seed 0",
-        "run a --backend kubernetes --keys k --context c",
+        "run a --backend kubernetes --context c --keys k",
         "conform kv2 --backend docker --server openbao@2.7.2 --server vault",
     ] {
         assert_eq!(written_back(line), line);

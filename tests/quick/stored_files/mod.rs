@@ -1,5 +1,6 @@
 //! Files that earlier versions wrote or accepted must still open: the scenarios and saved runs of format 1,
-//! which is that of commit 6fb018e. The data next to this file comes from that commit, so it is never renewed.
+//! which is that of commit 6fb018e. The data next to this file comes from that commit, so it is never
+//! renewed.
 
 mod files;
 mod runs;

@@ -12,8 +12,8 @@ pub struct Checked {
     pub findings: Vec<Finding>,
     /// What the files cannot show, and why.
     pub unknown: Vec<String>,
-    /// Every value of the files, and those that the server needs from elsewhere. Only [`crate::configcheck::verify`] fills
-    /// it in.
+    /// Every value of the files, and those that the server needs from elsewhere. Only
+    /// [`crate::configcheck::verify`] fills it in.
     pub values: Account,
     /// The undecided ones of `values`.
     pub unverified: Vec<Unverified>,

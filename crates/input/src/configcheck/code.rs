@@ -18,8 +18,8 @@ macro_rules! codes {
     };
 }
 
-/// The registry. Each line names a code and its file in `crates/inspect/src/rules/catalogue`. The rules run in this
-/// order.
+/// The registry. Each line names a code and its file in `crates/inspect/src/rules/catalogue`. The rules run
+/// in this order.
 #[macro_export]
 macro_rules! with_codes {
     ($apply:ident) => {

@@ -60,7 +60,8 @@ pub struct Deployment {
     /// The folder of plugins that comes with the new version.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub next_plugins: Option<PathBuf>,
-    /// Present when the run is that of `rehearse`, which ends at the first failure and then tries the rollback.
+    /// Present when the run is that of `rehearse`, which ends at the first failure and then tries the
+    /// rollback.
     #[serde(skip_serializing_if = "crate::is_unstored")]
     pub rehearsal: Option<Box<Rollout>>,
     /// The codes of the violations that the scenario provokes on purpose.

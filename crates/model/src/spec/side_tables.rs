@@ -1,5 +1,5 @@
-//! Converts stored scenarios that have the options of loads and actions in tables below `deployment`, where an
-//! index joins each entry to its line.
+//! Converts stored scenarios that have the options of loads and actions in tables below `deployment`, where
+//! an index joins each entry to its line.
 
 use serde_json::Value;
 

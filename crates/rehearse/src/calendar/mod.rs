@@ -5,8 +5,8 @@
 //! 2. `find` computes the dates from the store. `habits` decides from the audit log whether a client depends
 //!    on each.
 //! 3. `prove` moves the clock to the day before and the day after each date, and sends a request on both.
-//! 4. `judge` turns these facts into a [`Calendar`](vaultquake_model::rehearsal::Calendar). It touches nothing
-//!    live.
+//! 4. `judge` turns these facts into a [`Calendar`](vaultquake_model::rehearsal::Calendar). It touches
+//!    nothing live.
 
 mod certificate;
 mod find;

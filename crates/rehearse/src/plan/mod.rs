@@ -4,8 +4,8 @@
 //! 2. `what_ran` reads from that run which of them succeeded, and what each cost.
 //! 3. [`write_instructions`] writes only those down, in the commands of the team's platform.
 //!
-//! Where a copy of the platform can be started, the module `platform` runs the steps of [`expected_procedure`]
-//! on it, and the plan has those instead.
+//! Where a copy of the platform can be started, the module `platform` runs the steps of
+//! [`expected_procedure`] on it, and the plan has those instead.
 //!
 //! Each step is one command for Bash, which ends at its first failure. It begins with the checks that make it
 //! safe, so a step that is pasted at the wrong time changes nothing.

@@ -23,7 +23,7 @@ pub fn run(command: &str, blob: &Blob, seal: &str) -> Result<Vec<u8>> {
             .args(["-c", command])
             .env("WRAPPED_BASE64", BASE64_STANDARD.encode(wrapped))
             .env("WRAPPED_KEY_ID", &*String::from_utf8_lossy(blob.key_id))
-            .env("WRAPPED_IV_HEX", hex::encode(&blob.iv))
+            .env("WRAPPED_IV_HEX", hex::encode(blob.iv))
             .stdin(Stdio::piped())
             .stdout(Stdio::piped())
             .spawn()?;

@@ -50,7 +50,7 @@ fn action(checker: &mut ErrorCollector, line: &Spanned<RawAction>, nodes: Option
     let within = optional(&raw.within, |text| {
         checker.positive_span(text, "leave `within` out if the action is done only once")
     });
-    let of_request = raw.timeout.as_ref().filter(|_| raw.run.is_none());
+    let of_request = if raw.run.is_none() { raw.timeout.as_ref() } else { None };
     let timeout = of_request.and_then(|text| checker.positive_span(text, "every request takes some time"));
     let disrupts =
         raw.disrupts.as_ref().and_then(|text| checker.positive_span(text, "a disruption takes some time"));

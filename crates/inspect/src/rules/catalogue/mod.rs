@@ -1,5 +1,5 @@
-//! Runs the rules. Their files are declared from the registry in `vaultquake_input::configcheck::code`, and share
-//! the imports here.
+//! Runs the rules. Their files are declared from the registry in `vaultquake_input::configcheck::code`, and
+//! share the imports here.
 
 use crate::rules::balancer_wording::Wording;
 use crate::rules::context::{Check, Context, Input, Rule};
