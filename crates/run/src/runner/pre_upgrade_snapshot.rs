@@ -7,6 +7,7 @@ use crate::fault::FaultContext;
 use crate::snapshot::SNAPSHOT;
 use std::io::{Seek, SeekFrom};
 use std::time::{Duration, Instant};
+use vaultquake_client::ClientError;
 use vaultquake_cluster::machine::{blocking, poll_for};
 use vaultquake_cluster::snapshot::look_into;
 use vaultquake_model::error::Result;
@@ -19,6 +20,8 @@ const NAME: &str = "before-the-upgrade";
 const LED_WITHIN: Duration = Duration::from_secs(60);
 /// Enough for many GB.
 const TAKEN_WITHIN: Duration = Duration::from_secs(60 * 60);
+/// On a busy machine, one handshake can time out although the server is sound.
+const ATTEMPTS: u32 = 5;
 
 /// Takes the snapshot, checks it and saves it. If any of that fails, the run stops.
 pub(super) async fn snapshot_first(faults: &FaultContext, folder: &RunFolder, stop: &Stop) {
@@ -46,7 +49,16 @@ async fn take(faults: &FaultContext, folder: &RunFolder) -> Result<SnapshotFirst
     let began = Instant::now();
     let (node, operator) = operator_of_leader(faults).await?;
     let mut file = folder.create_snapshot(NAME)?;
-    operator.get_file(SNAPSHOT, &mut file, TAKEN_WITHIN).await?;
+    for attempt in 1..=ATTEMPTS {
+        match operator.get_file(SNAPSHOT, &mut file, TAKEN_WITHIN).await {
+            Ok(_) => break,
+            Err(ClientError::NoAnswer { .. }) if attempt < ATTEMPTS && began.elapsed() < LED_WITHIN => {
+                file.set_len(0)?;
+                file.rewind()?;
+            }
+            Err(error) => return Err(error.into()),
+        }
+    }
     let looked = blocking(move || {
         file.seek(SeekFrom::Start(0))?;
         Ok(look_into(file))
@@ -71,7 +83,9 @@ mod tests {
 
     #[tokio::test]
     async fn without_a_snapshot_the_run_stops_before_any_node_is_replaced() {
-        let node = Scripted::start(|_, _| Some((500, json!({ "errors": ["no space left"] })))).await;
+        // The first connection is closed without a response, which is no reason to stop yet.
+        let mut responses = [None, Some((500, json!({ "errors": ["no space left"] })))].into_iter();
+        let node = Scripted::start(move |_, _| responses.next().flatten()).await;
         let (context, folder) = context(&[&node], None);
         keep_seeing(&context, 0, Role::Active);
         let stop = Stop::default();
