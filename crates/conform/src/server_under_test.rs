@@ -240,7 +240,7 @@ impl ServerUnderTest {
     ///
     /// # Errors
     /// When the service does not respond; the cluster is left as it is.
-    #[expect(clippy::result_large_err, reason = "the signature is released")]
+    #[expect(clippy::result_large_err, reason = "the caller needs the server back, to stop it")]
     pub async fn with_service(mut self, choice: ServiceChoice) -> Result<Self, (Self, String)> {
         let behind = self.cluster.clone().zip(self.access.clone());
         let behind =

@@ -1,4 +1,4 @@
-//! What the driver needs from the program around it: output, progress bars and signals. A process has one set
+//! What commands need from the program around them: output, progress bars and signals. A process has one set
 //! of standard streams, so it has one frontend. Until one is installed, output is discarded.
 
 use std::io;

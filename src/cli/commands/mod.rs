@@ -1,16 +1,13 @@
 //! The commands that the core lacks, with one file for each that has more to do than to call its crate.
 
 mod blueprint;
-
 mod clean;
 mod compare;
 mod completions;
 mod compose;
 mod doctor;
-
 mod kube;
 mod manual;
-
 mod server;
 mod tools;
 mod trend;
