@@ -25,7 +25,7 @@
 //! | describe a cluster that already runs | [`scenario::load_attach_file`] |
 //! | judge a run folder | [`record::read_run`], [`analyse::judge`] |
 //! | read `result.json` | [`model::RunResult`] |
-//! | render a result | [`report::html`], [`report::junit`] |
+//! | render a result | [`report::html`], [`report::junit()`] |
 //! | compare two sets of runs | [`compare::compare`] |
 //! | run chosen conformance cases | [`conformance::run`] |
 //! | start the cluster of a blueprint | [`up::run`] |

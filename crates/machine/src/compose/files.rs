@@ -69,7 +69,7 @@ services:
     Ok(file)
 }
 
-/// Like [`write_cluster`], with the ports of [`render_at`].
+/// Writes the Compose file, node configurations and certificates into `out`, with the ports of [`render_at`].
 ///
 /// # Errors
 /// The folder already contains a cluster's files, or a file cannot be written.
