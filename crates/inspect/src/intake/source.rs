@@ -34,6 +34,7 @@ impl Source {
 
     /// A text that no file has line for line, and that follows from what stands at this place.
     pub fn implied(location: &SourceLocation, text: String) -> Self {
+        let text = text.trim_start_matches('\u{feff}').to_owned();
         Self { file: location.file.clone(), first_line: location.line, text, ..Self::default() }
     }
 
@@ -50,5 +51,17 @@ impl Source {
     pub fn origins_of(&self, part: &str, line: usize) -> Vec<SourceLocation> {
         let count = if self.is_editable || self.origins.is_empty() { 0 } else { part.lines().count() };
         self.origins.iter().skip(line.saturating_sub(1)).take(count).cloned().collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn neither_a_file_nor_a_decoded_text_keeps_its_byte_order_mark() {
+        let file = Source::whole("vault.service".into(), "\u{feff}[Unit]");
+        let decoded = Source::implied(&file.location(1), "\u{feff}[Unit]".into());
+        assert_eq!([file.text, decoded.text], ["[Unit]"; 2]);
     }
 }
