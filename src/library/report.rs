@@ -17,12 +17,16 @@ pub struct Report {
 }
 
 impl Report {
+    pub(super) fn new(folder: RunFolder, result: RunResult, charts: ChartData) -> Self {
+        Self { folder, result, charts }
+    }
+
     /// Reads a run folder, and writes nothing to it. It is an error if Vaultquake itself failed in that run.
     pub fn open(folder: impl Into<PathBuf>) -> Result<Self, Error> {
         let folder = RunFolder::at(folder.into());
         let (judged, charts) = read_judged(&folder).map_err(Error::new)?;
         match judged.harness_failed {
-            None => Ok(Self { folder, result: judged.result, charts }),
+            None => Ok(Self::new(folder, judged.result, charts)),
             Some(reason) => Err(Error::of_harness(folder.root(), &reason)),
         }
     }

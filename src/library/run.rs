@@ -15,6 +15,7 @@ use vaultquake_core::server_under_test::ServerUnderTest;
 use vaultquake_core::storage::{check_consul, needs_postgres};
 use vaultquake_core::tools::NoTools;
 use vaultquake_core::upgrade_versions::resolve_versions;
+use vaultquake_model::record::RunFolder;
 use vaultquake_model::{Scenario, Server};
 use vaultquake_run::runner::{BackendChoice, ParallelRuns, Stop, StopReason};
 use vaultquake_scenario::find_named;
@@ -114,7 +115,9 @@ impl Run {
         let invocation =
             Invocation { options: &options, snapshot: None, terminal: &Console::silent(), tools: &NoTools };
         match execute_run(invocation, &job, &target, &ParallelRuns::none(), stop) {
-            RunOutcome::Judged { harness_failed: None, folder, .. } => Report::open(folder),
+            RunOutcome::Judged { harness_failed: None, folder, result, details, .. } => {
+                Ok(Report::new(RunFolder::at(folder), *result, details.charts))
+            }
             RunOutcome::Judged { harness_failed: Some(reason), folder, .. } => {
                 Err(Error::of_harness(&folder, &reason))
             }
